@@ -118,7 +118,7 @@ const queryCallSchema = z.discriminatedUnion('name', [
   z.object({ name: z.literal('estimateMigration'), moves: slotMovesSchema }),
 ]);
 
-/** A question from the page; the answer is the `CallResult`'s value. */
+/** A question from the page; the answer is the `PageCallResult`'s value. */
 export type PageQueryCall = z.infer<typeof queryCallSchema>;
 
 const migrationCallSchema = z.discriminatedUnion('name', [
@@ -144,7 +144,7 @@ const consoleCallSchema = z.discriminatedUnion('action', [
   z.object({ name: consoleCallName, action: z.literal('cancel'), node: nodeIdSchema }),
   /** Ends the SUBSCRIBE or MONITOR of an entry. */
   z.object({ name: consoleCallName, action: z.literal('stop'), entry: z.string() }),
-  /** Answered with the node's `ListedCommand`s (learn/console/command-list.ts). */
+  /** Answered with the node's `ServerCommandInfo`s (learn/console/command-list.ts). */
   z.object({ name: consoleCallName, action: z.literal('commands'), node: nodeIdSchema }),
   /** Answered with whether the command succeeded. */
   z.object({

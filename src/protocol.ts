@@ -164,7 +164,7 @@ export type MessageToPage =
   | { readonly kind: 'gone' }
   /** The engine is not responding, so the page shows stale data; undefined once it responds again. */
   | { readonly kind: 'engine'; readonly trouble: Text | undefined }
-  /** A call is still in progress; sent every {@link WORKING_INTERVAL_MS} until the reply. */
+  /** A call is still in progress; sent every {@link CALL_HEARTBEAT_INTERVAL_MS} until the reply. */
   | { readonly kind: 'working'; readonly id: number }
   | { readonly kind: 'reply'; readonly id: number; readonly result: PageCallResult };
 
@@ -205,7 +205,7 @@ export type RequestedDashboardView =
   /** The id of the node whose details to show. */
   | { readonly inspect: string };
 
-/** `value` is the answer to a `QueryCall`; actions have none. */
+/** `value` is the answer to a `PageQueryCall`; actions have none. */
 export type PageCallResult =
   | { readonly ok: true; readonly value?: unknown }
   | { readonly ok: false; readonly message: string; readonly remedies?: readonly OfferedRemedy[] };

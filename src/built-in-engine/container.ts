@@ -184,8 +184,9 @@ export class EngineContainer {
   }
 
   /**
-   * Sends the stop signal, then SIGKILL after `seconds`; never if that is negative, or longer than a timer can last.
-   * @throws HttpError, with status 304 if it is not running
+   * Sends the stop signal, then SIGKILL after `timeoutSeconds`; never if that is negative, or longer than a timer can
+   * last.
+   * @throws HttpError, with status 304 if the container is not running
    */
   async stop(timeoutSeconds = this.record.config.StopTimeout ?? 10): Promise<void> {
     if (!this.record.running) throw new HttpError(304, 'it does not run');

@@ -90,8 +90,9 @@ export function launchExec(
 }
 
 /**
- * Stays with a container's first process, reports its PID and writes down its exit code, so that the code is known even
- * if no engine was running at the time. The shell's own messages about killed programs are kept out of the log.
+ * The keeper: a shell that stays with a container's first process, reports its PID and writes down its exit code, so
+ * that the code is known even if no engine was running at the time. The shell's own messages about killed programs are
+ * kept out of the log.
  */
 const KEEPER_SCRIPT = `exec 5>&2 2>/dev/null
 (exec /bin/sh -c 'echo $$ >&3; exec "$@" 3>&- 4>&-' sh "$@" 2>&5 5>&-)

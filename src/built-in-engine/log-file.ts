@@ -7,7 +7,7 @@ import { toDockerStreamFrame } from './http';
 /** How often a log is checked for new output, ms. */
 const POLL_INTERVAL_MS = 50;
 
-/** The offset at which the last `lines` lines of a file begin. */
+/** The offset at which the last `lineCount` lines of a file begin. */
 export function offsetOfLastLines(file: string, lineCount: number): number {
   const content = readFileSync(file);
   // The newline at the very end ends the last line; it does not start another.
@@ -19,7 +19,10 @@ export function offsetOfLastLines(file: string, lineCount: number): number {
   return offset + 1;
 }
 
-/** Sends a log from an offset to its current end or, with `ended`, until that has settled and everything is sent. */
+/**
+ * Sends a log from an offset to its current end or, with `followUntil`, until that promise has resolved and everything
+ * is sent.
+ */
 export async function sendLog(
   path: string,
   startOffset: number,

@@ -160,7 +160,7 @@ function findHarmOfFix(
   checkBefore: StartCheckResult,
   checkAfter: StartCheckResult,
 ): Text | undefined {
-  // A change with `replacesStart` only activates what the owner has written, so new problems are not its fault.
+  // A change with `replacesStartCommand` only activates what the owner has written, so new problems are not its fault.
   if (changes.some(({ replacesStart }) => replacesStart)) return undefined;
   const earlierHarmKeys = new Set(checkBefore.harmfulProblems.map(composeProblemKey));
   const earlierProblemKeys = new Set(

@@ -7,7 +7,8 @@ import type { LintRule } from './rules';
 import type { ComposeMember } from './setup';
 
 /**
- * Something that would go wrong at the next start, as the check of one member finds it. A `Problem` adds the member.
+ * Something that would go wrong at the next start, as the check of one member finds it. A `ComposeProblem` adds the
+ * member.
  */
 export interface ComposeProblemDetails {
   readonly rule: LintRule;

@@ -21,8 +21,8 @@ import {
 } from './setup';
 
 /**
- * A server is at stake if it may get a new container, or may replicate afterwards: whatever lets a master start, or a
- * replica reach it, leads to a full synchronization.
+ * A server needs a backup if it may get a new container, or may replicate afterwards: whatever lets a master start, or
+ * a replica reach it, leads to a full synchronization.
  * @param membersKeepingKeys the members that are known to keep their keys in a new container
  */
 export function findServersToBackUp(

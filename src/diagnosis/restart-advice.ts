@@ -57,7 +57,10 @@ function recreationWarning(nodes: readonly NodeSnapshot[]): Text | undefined {
 export const withRestartAdvice = (changeAdvice: Text, nodes: readonly NodeSnapshot[]): Text =>
   text('{0} {1}', changeAdvice, restartSentence(nodes));
 
-/** @param changeAdvice a sentence that tells the user to replace containers, or to change what takes a new one */
+/**
+ * @param changeAdvice a sentence that tells the user to replace containers, or to make a change that needs a new
+ * container
+ */
 export function withRecreationWarning(changeAdvice: Text, nodes: readonly NodeSnapshot[]): Text {
   const warning = recreationWarning(nodes);
   return warning ? text('{0} {1}', changeAdvice, warning) : changeAdvice;

@@ -27,7 +27,7 @@ export const withoutRoutineRemarks = (remarks: readonly Text[], ...routine: read
 export interface Proposal<Result> extends Confirmation {
   /**
    * The checks of the servers with which `run` begins. They change nothing, but take too long for every plan.
-   * @throws LossRefused, Failure, Cancelled
+   * @throws LossNotAcceptedFailure, Failure, Cancelled
    */
   check?(operation: OperationContext): Promise<unknown>;
   /** @param reportProgress gets updates that are too frequent for a log. @throws Failure, Cancelled */

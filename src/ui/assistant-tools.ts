@@ -34,8 +34,8 @@ export async function contextForToolInput(context: CommandContext, input: unknow
 }
 
 /**
- * Offers the tools to the assistant of the editor, in the one way that it understands, so that none appears twice. Those
- * that change something ask the user first.
+ * Offers the tools to the editor's assistant, either as an MCP server or as language model tools, so that none appears
+ * twice. Tools that change something ask the user first.
  */
 export const registerAssistantTools = (
   context: CommandContext,

@@ -43,7 +43,10 @@ export function consoleNodeOf(
   return model.canSwitchNode(currentNode, master) ? master : currentNode;
 }
 
-/** Whoever opens the console on such a node wants the master, whichever node that will be. */
+/**
+ * Whether a node is a current master. A user who opens the console on such a node wants the master, whichever node that
+ * will be.
+ */
 export function isCurrentMaster(id: string, snapshot: TopologySnapshot): boolean {
   if (awaitsManualWiring(snapshot)) return false;
   return snapshot.shape === 'cluster'

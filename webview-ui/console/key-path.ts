@@ -21,7 +21,7 @@ function keyStatusLabel(status: KeyRouteStop['seen']): string {
   }
 }
 
-/** The position of each stop on the way. Replicas share theirs, since they do not wait for each other. */
+/** The position of each stop on the key's path. Replicas share a position, since they do not wait for each other. */
 function stopPositions({ stops }: KeyRoute): number[] {
   const redirectionCount = stops.filter(({ seen }) => seen === 'redirected').length;
   return stops.map((_, i) => Math.min(i, redirectionCount + 1) + 1);
@@ -37,7 +37,7 @@ export function describeKeyPath(path: KeyRoute): string {
   return [path.key, path.slot === undefined ? '' : ` · ${t('slot {0}', path.slot)}`, ...stops].join('');
 }
 
-/** The mark on a node that the key of the last command has passed. */
+/** The badge on a node that the key of the last command has passed. */
 export function keyPathBadge(
   { name, answer }: NodeSnapshot,
   { consoleModel: model, consoleNode }: RenderContext,

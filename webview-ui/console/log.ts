@@ -38,8 +38,9 @@ const onScroll = ({ target }: Event): void => {
 const parseNodeNames = memoizeLast((json: string): ReadonlyMap<string, string> => new Map(JSON.parse(json)));
 
 /**
- * Commands and replies. It is no live region: announce.ts reads out less.
- * @param names of nodes by id and address, as JSON, so that a new snapshot with the same nodes changes nothing
+ * Commands and replies. The log is no live region: announce.ts reads out less.
+ * @param nodeNamesJson the names of nodes by id and address, as JSON, so that a new snapshot with the same nodes
+ * changes nothing
  */
 export const consoleLog = memoizeLast(
   (

@@ -39,7 +39,7 @@ export class ConsoleModel {
   failure: string | undefined;
   /** The text in the input. It may hold a password, so VS Code is never asked to keep it. */
   draft = '';
-  /** The last command that was typed since the page was loaded. The diagram shows the way of its key. */
+  /** The last command that was typed since the page was loaded. The diagram shows the path of its key. */
   latestEntry: ConsoleEntry | undefined;
   readonly paste = new PasteController({
     pasteContext: () => this.pasteContext(),
@@ -54,7 +54,7 @@ export class ConsoleModel {
   });
   readonly queues = new ConsoleLineQueues((node, line) => this.send(node, line));
   private target: { readonly current: NodeSnapshot; readonly topology: TopologySnapshot } | undefined;
-  /** The topology when the way of the latest key became known. */
+  /** The topology when the path of the latest key became known. */
   private topologyAtLatestKeyPath: TopologySnapshot | undefined;
   /** Whether the draft has pasted lines, which are reviewed before they run. */
   private hasPastedLines = false;
@@ -98,7 +98,7 @@ export class ConsoleModel {
     this.target = { current, topology };
   }
 
-  /** Called before the diagram is drawn. Drops the marks of a key that a node may have discarded. */
+  /** Called before the diagram is drawn. Drops the path of a key that a node may have discarded. */
   dropOutdatedKeyPath(topology: TopologySnapshot): void {
     const path = this.latestEntry?.path;
     if (!path) return;

@@ -12,8 +12,8 @@ function dataFingerprintOf(node: NodeSnapshot, { slot }: KeyRoute): string | und
 }
 
 /**
- * Whether the nodes on the way of a key may no longer have what they had after the command.
- * @param before the topology when that way became known
+ * Whether the nodes on the path of a key may no longer have what they had after the command.
+ * @param before the topology when that path became known
  */
 export function isKeyPathOutdated(
   path: KeyRoute,

@@ -61,7 +61,10 @@ export class PasteController {
     this.host.onChange();
   }
 
-  /** Gives a server of the text the present master. A server that had that node gets the other's. */
+  /**
+   * Assigns the current master to a server of the pasted text. A server that had that node gets the first server's
+   * node.
+   */
   assignCurrentMaster({ server, master }: NonNullable<PastePause['instead']>): void {
     const { servers = [] } = this.review ?? {};
     const textServer = servers.find(({ aliases }) => aliases.includes(server));
@@ -167,7 +170,7 @@ export class PasteController {
 
   discard(): void {
     const { review } = this;
-    // Output such as that of `docker ps` has no commands, but says who is who in the next paste.
+    // Output such as that of `docker ps` has no commands, but maps servers to nodes for the next paste.
     if (review?.commands.length === 0 && !this.hasStartedRunning) this.host.rememberNodeAliases(review.names);
     this.state = 'none';
     this.text = new PastedText('');

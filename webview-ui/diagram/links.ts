@@ -15,7 +15,10 @@ const dashAnimationSeconds = (bytesPerSecond: number): number =>
  */
 const idleReplicationBytesPerSecond = (sentinelCount: number): number => 15 + 200 * sentinelCount;
 
-/** The node from which a replica receives data right now. For a replica that was not asked, the others tell. */
+/**
+ * The node from which a replica receives data right now. For a replica that was not queried, its peers' reports are
+ * used.
+ */
 function replicationSourceOf(
   node: NodeSnapshot,
   shards: readonly Shard[],

@@ -108,7 +108,9 @@ export function nodeCard(node: NodeSnapshot, renderContext: RenderContext, inden
   );
 }
 
-/** The address. A key's mark takes its place, so that the card keeps its size, unless a learner still needs it. */
+/**
+ * The address. A key's badge replaces it, so that the card keeps its size, unless a learner still needs the address.
+ */
 function addressOrKeyBadgeLines(
   node: NodeSnapshot,
   keyBadge: VNode | undefined,

@@ -16,7 +16,9 @@ interface ProgramCard {
   readonly name: string;
   readonly library: string;
   readonly isDisconnected?: boolean | undefined;
-  /** One for each node that it uses. */
+  /**
+   * One for each node that the program uses. A connection is broken if its node does not answer or is being demoted.
+   */
   readonly lines: readonly { readonly node: NodeSnapshot; readonly isCut: boolean }[];
 }
 

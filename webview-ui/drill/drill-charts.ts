@@ -55,7 +55,7 @@ export function comparableWriteCharts(drills: readonly DrillReport[]): VNodeChil
   return drills.map(({ felt: [first] }) => first && writesChart(first, bucketCount, false, scale));
 }
 
-/** The same for the programs of each drill. */
+/** The program tracks of each drill, all on the same scale of time. */
 export function comparableProgramTracks(drills: readonly DrillReport[]): VNode[] {
   const { scale } = timeAxisFor(drills);
   return drills.map((drill) => el('div', {}, ...programTracks(drill, scale)));

@@ -6,10 +6,7 @@ import type { RenderContext } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { iconButton, textButton } from '../widgets/controls';
 
-/**
- * The top of a report: the way back, what it is about, and what can be done with it.
- * @param reportTime identifies the report
- */
+/** The top of a report: the back button, the title, and the actions. @param reportTime identifies the report */
 export function reportBar(
   title: string,
   reportTime: number,

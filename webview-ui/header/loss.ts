@@ -5,7 +5,9 @@ import { textButton } from '../widgets/controls';
 import { dataLossActions } from '../widgets/loss-actions';
 import { withUnbreakableNames } from '../widgets/whole-names';
 
-/** The losses of data that the user has not dismissed. A certain one comes before later ones that are in doubt. */
+/**
+ * The losses of data that the user has not dismissed. A certain loss comes before later ones that are only suspected.
+ */
 export function dataLossBanner({ events, pageActions }: RenderContext): VNode | undefined {
   const newLosses = events.filter(({ loss }) => loss === 'new');
   const firstLoss = newLosses.find(({ severity }) => severity === 'error') ?? newLosses[0];

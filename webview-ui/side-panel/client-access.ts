@@ -15,7 +15,9 @@ import { statusIcon } from '../widgets/marks';
 /** Where the user has said that their client runs. */
 let chosenLocation: ClientOrigin | undefined;
 
-/** One line on whether a client can connect, which expands to the three places and the cure for one of them. */
+/**
+ * One line on whether a client can connect. It expands to the three client locations, and the fix for the chosen one.
+ */
 export function clientAccessDetails({ access, pageActions }: RenderContext): VNodeChild {
   if (!access) return undefined;
   const location = chosenLocation ?? findFailingClientLocation(access) ?? 'host';

@@ -74,7 +74,10 @@ function revealStepResult(doneStepCount: number): void {
   });
 }
 
-/** Steps stay ticked, so what has gone wrong with the wiring since is said beside them. An experiment breaks things on purpose. */
+/**
+ * Completed steps stay ticked, so later problems with the connections are shown next to them. An experiment breaks
+ * things on purpose.
+ */
 function completionMessage(context: RenderContext, isBuiltIn: boolean): VNodeChild[] {
   const problems = isBuiltIn ? findingNotices(context) : [];
   const message =

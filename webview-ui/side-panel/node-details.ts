@@ -7,7 +7,10 @@ import type { NodeFact } from './sentinel-views';
 /** The reply for the node whose details were unfolded last; without one while it is on its way. */
 let latestRequest: { readonly node: string; result?: PageCallResult } | undefined;
 
-/** Facts that are rarely needed, and what only a query of the server and its container tells. Unfolding reads that anew. */
+/**
+ * Facts that are rarely needed, and those that only a query of the server and its container gives. Expanding the
+ * section queries them again.
+ */
 export function moreNodeDetails(
   nodeId: string,
   rareFacts: readonly NodeFact[],

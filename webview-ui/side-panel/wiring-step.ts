@@ -12,7 +12,7 @@ import type { RenderContext } from '../state/scene';
 import { withUnbreakableNames } from '../widgets/whole-names';
 import { exerciseParagraph } from './step-text';
 
-/** An open step whose checks are code. */
+/** The content of the current step, if its checks are implemented in code. */
 export function builtInStepContent(
   context: RenderContext,
   { text: task, explanation = '' }: ExerciseStep,

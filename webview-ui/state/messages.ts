@@ -5,7 +5,7 @@ import {
   type PageCallResult,
 } from '../../src/protocol';
 
-/** How many reports of a call's progress may be missed in a row before the page says so. */
+/** How many heartbeats of a call (`working` messages) may be missed in a row before the page says so. */
 const MAX_MISSED_HEARTBEATS = 3;
 
 export type SilenceListener = (isSilent: boolean) => void;
@@ -27,7 +27,7 @@ export class ExtensionCalls {
   request(call: PageCall, onSilence?: SilenceListener): Promise<PageCallResult> {
     const id = ++this.lastId;
     return new Promise((resolve) => {
-      // Counts missed reports instead of measuring time: after an hour of sleep, the machine has missed only one.
+      // Counts missed heartbeats instead of measuring time: after an hour of sleep, the machine has missed only one.
       const timer = setInterval(() => this.countMissedHeartbeat(id), CALL_HEARTBEAT_INTERVAL_MS);
       this.pendingCalls.set(id, { resolve, timer, onSilence, missedHeartbeats: 0 });
       this.post({ kind: 'call', id, call });

@@ -64,8 +64,8 @@ export function applyMessageToState(state: PageState, message: MessageToPage): P
         engineName,
         tls,
         snapshotTime: now,
-        // After a request for all data, the extension reports trouble again; when it sends everything unasked, it does
-        // not.
+        // After a request for all data, the extension reports an engine problem again; when it sends everything
+        // unasked, it does not.
         engineProblem: state.kind === 'loading' ? state.engineProblem : undefined,
         history: NodeMetricsHistory.from(history),
         events: sortActivityNewestFirst(activity),

@@ -17,7 +17,7 @@ export interface AssistantTool {
    * there is nothing to do, and `invoke` then explains why.
    */
   confirm?(app: Application, input: object): Promise<Confirmation | undefined>;
-  /** Whether `confirm` has returned a plan for this input that has not been carried out. */
+  /** Whether `prepareConfirmation` has returned a plan for this input that has not been carried out. */
   hasPendingPlan?(input: object): boolean;
   /** @returns the result for the assistant, in English */
   invoke(app: Application, input: object, call: ToolCallContext): Promise<string>;
@@ -51,8 +51,8 @@ interface ToolPlan {
 
 /**
  * Defines a tool that does what it showed for confirmation, and nothing else.
- * @param createPlan its `open` finds a topology, and adds a remark to the question for each interrupted drill that opening
- * has undone
+ * @param createPlan its `openToolTopology` finds a topology, and adds a remark to the confirmation for each interrupted
+ * drill that opening has undone
  */
 export function defineToolWithConfirmation<Name extends ToolName>(
   name: Name,

@@ -78,7 +78,7 @@ export const programVerdictLines = (
 export const programAdviceParagraphs = (programs: readonly ProgramImpact[], shape: TopologyShape): string[] =>
   adviceForPrograms(programs, shape).flatMap((advice) => ['', ...adviceWithCode(advice.what, advice)]);
 
-/** The causes and cures alone, as one paragraph. */
+/** The causes and fixes alone, as one paragraph. */
 export function briefProgramAdviceLines(programs: readonly ProgramImpact[], shape: TopologyShape): string[] {
   const lines = adviceForPrograms(programs, shape).flatMap((advice) =>
     advice.brief ? adviceWithCode(advice.brief, advice) : [],

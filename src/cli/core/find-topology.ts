@@ -60,7 +60,10 @@ async function resolveTopologyName(
   return name;
 }
 
-/** Like {@link resolveTopologyName}, and takes the user's word that the topology has no other nodes. @throws Failure */
+/**
+ * Like {@link resolveTopologyName}, and takes the user's word that the topology has no other nodes.
+ * @throws Failure
+ */
 async function resolveNameAssumingNoOtherNodes(
   app: Application,
   topologyArg: string | undefined,

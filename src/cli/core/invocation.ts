@@ -79,7 +79,7 @@ const FALLBACK_ENGINE_MESSAGE =
 
 /**
  * Runs a command, prints its failure and sets the exit code.
- * @param topologyArg what the command is about, for advice after a failure
+ * @param topologyArg the topology that the command is about, for advice after a failure
  * @param work returns the exit code; nothing and true mean success
  */
 export async function runCliCommand(

@@ -160,7 +160,7 @@ export class CliOutput {
     this.note(`${STATUS_SYMBOLS.warning} ${renderForCli(message)}`);
   }
 
-  /** @param topologyName what the command is about, for the commands that help */
+  /** @param topologyName the topology that the command is about, for the commands that help */
   failure(error: unknown, topologyName: string | undefined): void {
     if (this.options.json) this.result({ error: failureToJson(error) }, '');
     else this.note(failureLines(error, topologyName).join('\n'));

@@ -191,7 +191,10 @@ const accessLines = (access: ClientAccess): string[] =>
     CLIENT_ORIGINS.map((clientOrigin) => renderForCli(describeAccessVerdict(access, clientOrigin))),
   );
 
-/** The cure for the place that the user names, or else for the first that fails. --verbose also has that for a limit. */
+/**
+ * The fix for the client origin that the user names, or else for the first that fails. --verbose also has the fix for a
+ * limitation.
+ */
 function clientAccessFixLines(
   access: ClientAccess,
   chosenOrigin: ClientOrigin | undefined,

@@ -64,7 +64,7 @@ const affectedProgramLines = (programs: readonly ProgramImpact[]): string[] =>
 const SLOW_JOBS_HINT = 'To judge a job that runs seldom, give its interval, as in --slow-jobs 1m.';
 
 /**
- * Reports on the user's programs: the checks, the cause and the cure, and last the verdict, on one line.
+ * Reports on the user's programs: the checks, the cause and the fix, and last the verdict, on one line.
  * @param notes what was done, and what limits the result
  * @param isVerbose whether to add the evidence, and the checks and advice that are details
  */

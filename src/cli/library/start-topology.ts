@@ -369,7 +369,7 @@ async function runAndDeleteNewBackups<T>(
   }
 }
 
-/** Rethrows failures with all that they say in their message, which is what a test runner shows. */
+/** Rethrows a `Failure` with its what, why and next in the message, because a test runner shows only the message. */
 async function withFullErrorMessage<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action();

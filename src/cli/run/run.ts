@@ -43,7 +43,7 @@ import { runProgramInForeground } from '../user-program/run-program';
 import { SPRING_OPTION, withSpringVariables } from '../user-program/spring-variables';
 
 interface RunOptions extends SpecOptions, RunDrillOptions {
-  /** The fault. */
+  /** The name of the fault to inject. */
   readonly drill?: string;
   readonly checkCluster?: true;
   readonly strict?: true;

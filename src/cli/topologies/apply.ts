@@ -52,7 +52,7 @@ interface ApplyOptions extends Pick<SpecOptions, 'image' | 'masters' | 'replicas
 interface TopologyChange {
   readonly topology: TopologySnapshot;
   readonly request: ApplyRequest;
-  /** Identifies the topology file that asks for it. */
+  /** The hash of the URI of the topology file that requests the change. */
   readonly mark?: string;
 }
 

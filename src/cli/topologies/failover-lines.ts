@@ -40,7 +40,7 @@ export function failoverOutlookLines(conditions: readonly FailoverCondition[]): 
   );
 }
 
-/** The health sentence with its sign. It promises a failover only as far as one was confirmed to work. */
+/** The health sentence with its status symbol. It promises a failover only as far as one was confirmed to work. */
 export function healthHeadline(
   { level, sentence }: Health,
   conditions: readonly FailoverCondition[],

@@ -21,7 +21,7 @@ import { printDryRunPlans } from '../core/plans';
 interface TrafficOptions {
   readonly rate: number;
   readonly hotKey?: true;
-  /** ms */
+  /** How long to send traffic, in milliseconds. */
   readonly for?: number;
   readonly keep?: true;
   readonly remove?: true;

@@ -101,8 +101,8 @@ const firstConnectingMemberOf = (
   member === target ? [...context.sentinels, ...context.data].find((one) => one !== member) : member;
 
 /**
- * Whether a running topology shows any trouble. If not, an address is accepted: it may reach the machine in a way that
- * we do not see.
+ * Whether a running topology shows any problem; always true if only the files are checked. If it shows none, an address
+ * is accepted: it may reach the machine in a way that we do not see.
  */
 const hasProblemsOrIsNotLive = (context: StartCheckContext, { node }: ComposeMember): boolean =>
   !context.isLive ||

@@ -32,8 +32,8 @@ export function exposedServerProblems(context: StartCheckContext): ComposeProble
 }
 
 /**
- * Whether a server may admit a client without a password. Unless the files are plain about that, only the running
- * server knows.
+ * Whether a server may admit a client without a password. Unless the files state that clearly, only the running server
+ * knows.
  */
 function mayNeedNoPassword(member: ServerMember): boolean {
   const password = effectiveSetting(member.start, 'requirepass');

@@ -36,11 +36,11 @@ export interface LintProblem {
   readonly mayBeFixed: boolean;
   /** Whether that fix corrects a certain error in place, and can change nothing else. */
   readonly fixIsSafe: boolean;
-  /** The possible cost of a fix that is not safe, in a sentence. It is also the last line of `cure`. */
+  /** The possible cost of a fix that is not safe, in a sentence. It is also the last line of `fixInstructions`. */
   readonly risk: Text | undefined;
   /** Why the fix was tried, but not made. */
   readonly fixWithheldReason?: Text;
-  /** How to fix the problem: each edit in words, or advice. */
+  /** How to fix the problem: a description of each edit, or advice. */
   readonly cure: readonly Text[];
 }
 

@@ -51,7 +51,7 @@ export type LintRunScope = Exclude<LintFixScope, LintProblem>;
 
 export interface LintRun extends Omit<ProjectSearchResult, 'projects'> {
   readonly projects: readonly LintedProject[];
-  /** The gentlest scope in which a fix would change a file; set by `withNextFix`. */
+  /** The gentlest scope in which a fix would change a file; set by `withSuggestedFixScope`. */
   readonly suggestedFixScope?: LintRunScope | undefined;
 }
 

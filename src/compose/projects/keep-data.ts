@@ -70,7 +70,7 @@ async function assertNoDataOnDocker(servers: readonly ServerToBackUp[], signal: 
 
 /** A fix was withheld, because running servers would lose what is written to them after their backups. */
 export class ServerStopNotAllowed extends Failure {
-  /** @param containers their names */
+  /** @param containerNames the names of the containers that would have to be stopped */
   constructor(readonly containers: readonly string[]) {
     const names = containers.join(', ');
     super(
@@ -96,7 +96,7 @@ export interface WriteAfterBackupsOptions {
  * Backs up the data that some servers have on the engine, stops those that would take further writes, and then changes
  * the files. If it throws before any server was stopped, no backup is left.
  * @returns a sentence for each backup, and for each that the user has agreed to do without
- * @throws StopRefused; LossRefused if a backup is impossible; Cancelled; what `write` throws
+ * @throws ServerStopNotAllowed; LossNotAcceptedFailure if a backup is impossible; Cancelled; what `writeFiles` throws
  */
 export async function writeAfterBackups(
   engineAccess: ProjectEngineAccess,

@@ -55,8 +55,8 @@ export async function predictNextStart(
 }
 
 /**
- * Like `nextStartOf`, right after an operation has changed a topology's roles. It does not wait for the nodes to
- * settle.
+ * Like `predictNextStart`, right after an operation has changed a topology's roles. It does not wait for the nodes to
+ * become stable.
  */
 export async function predictNextStartAfterOperation(
   app: Application,

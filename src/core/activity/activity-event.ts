@@ -11,7 +11,7 @@ import { activityEventText } from '../stored/event-texts';
  */
 export type FailoverEventRole = { readonly shard: number } & (
   | { readonly role: 'cause' | 'suspicion' | 'recovery'; readonly node: string }
-  /** The failover begins. `old`: the master being replaced. `isPlanned`: it works, and hands over on request. */
+  /** The failover begins. `oldMaster`: the master being replaced. `isPlanned`: it works, and hands over on request. */
   | { readonly role: 'begin'; readonly old: string | undefined; readonly isPlanned?: boolean }
   | { readonly role: 'step' | 'end' | 'abort' }
   | {

@@ -168,7 +168,7 @@ export class ActivityLog {
   }
 
   /**
-   * Ends the troubles that entries have left open, also those of other windows. Call it only while the topology is
+   * Ends the incidents that entries have left open, also those of other windows. Call it only while the topology is
    * healthy.
    */
   closeOpenIncidents(incidents: readonly IncidentPattern[]): void {

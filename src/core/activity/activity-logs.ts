@@ -40,7 +40,7 @@ interface ActivitySource
   onEvent?(listener: (event: EngineEvent) => void): () => void;
 }
 
-/** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
+/** An event reported by one of our own operations. With a `failoverRole`, it is a step of a failover, or its result. */
 type OperationEvent = Partial<Pick<ActivityEvent, 'at'>> &
   Pick<
     ActivityEvent,

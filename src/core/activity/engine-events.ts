@@ -3,7 +3,7 @@ import type { NodeSnapshot } from '../model/snapshot';
 import { type ActivityEventId, activityEventText } from '../stored/event-texts';
 import type { ActivityEvent, ContainerAction, FailoverEventRole } from './activity-event';
 
-/** The subject (`about`) of events about a node's container. */
+/** The subject of events about a node's container. */
 export const containerSubjectOf = (nodeId: string) => `container ${nodeId}`;
 
 interface EngineActionMeaning extends Pick<ActivityEvent, 'state' | 'severity' | 'replacesStates'> {

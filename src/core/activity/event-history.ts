@@ -33,8 +33,8 @@ export class EventHistory {
   }
 
   /**
-   * The events that led to a failover that is noticed at a time: the troubles of its master since it last recovered,
-   * and those of the failover's own steps that arrived before it began.
+   * The events that led to a failover that is noticed at a time: the outage events of its master since it last
+   * recovered, and those of the failover's own steps that arrived before it began.
    */
   eventsLeadingTo(shard: number, oldMaster: string | undefined, at: number): ActivityEvent[] {
     const events = this.#events.filter(({ failoverRole }) => failoverRole?.shard === shard);

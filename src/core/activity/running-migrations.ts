@@ -8,7 +8,10 @@ import { Emitter } from '../model/util/emitter';
 export interface MigrationControl {
   /** Resolves when the migration may continue: immediately, or once it is resumed or cancelled. */
   waitToContinue(): Promise<void>;
-  /** For batches that are completed while the migration is paused. @throws LockLost, Failure */
+  /**
+   * For batches that are completed while the migration is paused.
+   * @throws LockLostFailure, Failure
+   */
   assertLockHeld(): Promise<void>;
   /** Aborted when the migration is to end with no slot left open. */
   readonly signal: AbortSignal;

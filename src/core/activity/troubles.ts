@@ -11,15 +11,15 @@ import { containerSubjectOf } from './engine-events';
 export interface IncidentPattern {
   readonly openedBy: readonly string[];
   readonly closedBy: readonly string[];
-  /** An event that says that the trouble is over, in case nobody has seen it end. */
+  /** An event that says that the incident is over, in case its end was not observed. */
   readonly closingEvent: ActivityEvent;
   /** The observations that tell when it ended, although they do not say so. */
   readonly endTimeGivenBy?: readonly string[];
 }
 
 /**
- * The troubles that a healthy topology does not have. Not every end is announced: sentinels forget their suspicions when
- * they switch, and the process that noticed a trouble may have exited before it was over.
+ * The incidents that a healthy topology does not have. Not every end is announced: sentinels forget their suspicions
+ * when they switch, and the process that noticed an incident may have exited before it was over.
  * @param at ms since 1970
  */
 export function resolvedIncidents(snapshot: TopologySnapshot, at: number): IncidentPattern[] {

@@ -34,7 +34,7 @@ export class BuiltInEngineStartFailure extends Failure {
  * stopBuiltInEngine}.
  * @param command starts its program (src/built-in-engine/main.ts); the folder is appended
  * @returns false if it was already running
- * @throws BuiltInNotStarted with the engine's own message
+ * @throws BuiltInEngineStartFailure with the engine's own message
  */
 export async function startBuiltInEngine(command: readonly string[], folder: string): Promise<boolean> {
   if (process.platform !== 'linux') throw new BuiltInEngineStartFailure('it runs on Linux only');

@@ -59,7 +59,6 @@ export class LeaseWatcher {
     return [...this.#leases.keys()];
   }
 
-  /** How the holder of a lease describes itself. */
   holderDescriptionOf(name: string): string | undefined {
     return this.#leases.get(name)?.holder;
   }

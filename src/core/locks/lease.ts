@@ -34,7 +34,7 @@ const MAX_RENEW_ATTEMPTS = 3;
 /** Another process holds the lease. */
 export class LeaseTaken extends Error {
   override readonly name = 'LeaseTaken';
-  /** @param holder how the other process describes itself */
+  /** @param holderDescription how the other process describes itself */
   constructor(readonly holder: string) {
     super('the lease is taken');
   }
@@ -218,7 +218,7 @@ class Lease {
 
   #scheduleRenewal(): void {
     this.#timer = setTimeout(async () => {
-      // Errors are reported by `prove`, which the holder calls when it relies on the lease.
+      // Errors are reported by `assertHeld`, which the holder calls when it relies on the lease.
       await this.#renew().catch(() => {});
       if (!this.#hasEnded) this.#scheduleRenewal();
     }, this.renewIntervalMs).unref();

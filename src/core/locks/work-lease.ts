@@ -14,7 +14,6 @@ import type { OperationAnnouncement } from './announcement';
 import { type Lease, takeLease } from './lease';
 
 export interface WorkLease extends Pick<Lease, 'assertHeld'> {
-  /** The name of the lease. */
   readonly creator: string;
   /** Never rejects: a lease that is not released lapses. */
   release(): Promise<void>;

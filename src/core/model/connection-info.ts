@@ -73,10 +73,7 @@ export const allAddressMappings = ({ natMap, sentinelNatMap }: ConnectionInfo): 
   ...sentinelNatMap,
 ];
 
-/**
- * How clients at the given location connect to a topology in its current state.
- * @param requiresPassword whether the servers require one
- */
+/** How clients at the given location connect to a topology in its current state. */
 export function buildConnectionInfo(
   snapshot: TopologySnapshot,
   location: ClientLocation,

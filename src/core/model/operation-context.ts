@@ -10,7 +10,7 @@ export interface OperationContext {
   /**
    * Await this right before anything irreversible. It verifies that the topology is still locked for this operation:
    * while a process is suspended, others may consider it dead and take over. Undefined if nothing is locked.
-   * @throws LockLost; Failure if the lock cannot be checked
+   * @throws LockLostFailure; Failure if the lock cannot be checked
    */
   readonly assertLockHeld?: (() => Promise<void>) | undefined;
   /**
@@ -20,11 +20,11 @@ export interface OperationContext {
   readonly withLock?: (<T>(action: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
   /**
    * Lets other processes have the topology while `action` runs, and then waits for the lock again. Undefined if nothing
-   * is locked. If getting the lock again fails, `proveLock` throws from then on.
+   * is locked. If getting the lock again fails, `assertLockHeld` throws from then on.
    * @throws Failure
    */
   readonly withLockReleased?: (<T>(action: () => Promise<T>) => Promise<T>) | undefined;
-  /** The user has explicitly accepted a loss that the operation would otherwise refuse ({@link refuseLoss}). */
+  /** The user has explicitly accepted a loss that the operation would otherwise refuse ({@link assertLossAccepted}). */
   readonly acceptLoss?: boolean | undefined;
   /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */
   readonly onRemark?: ((remark: Text) => void) | undefined;

@@ -9,7 +9,7 @@ export class LossNotAcceptedFailure extends Failure {}
  * Refuses losses that the user has not accepted. Pass all at once: accepting covers the whole operation.
  * @param losses what would be lost, in whole sentences
  * @param advice how to avoid it
- * @throws LossRefused
+ * @throws LossNotAcceptedFailure
  */
 export function assertLossAccepted(
   { acceptLoss }: Pick<OperationContext, 'acceptLoss'>,

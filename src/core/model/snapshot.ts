@@ -50,7 +50,8 @@ export interface ContainerFacts {
   readonly cutOffFrom?: string | undefined;
   /**
    * Set if it shares the network of another container: that container's name and address. If all nodes of its topology
-   * meet there, `ip` is 127.0.0.1. `cutOffFrom` names the holder if that stopped while this node kept running.
+   * meet there, `ip` is 127.0.0.1. `disconnectedFromNetwork` names the holder if that stopped while this node kept
+   * running.
    */
   readonly sharedNetwork?: { readonly holder: string; readonly ip: string | undefined } | undefined;
   /**

@@ -10,7 +10,7 @@ export interface Text {
   readonly args: readonly TextArg[];
   /** The `UserAction` of which this is the title. */
   readonly action?: string;
-  /** The template that the editor shows instead (`inEditor`). */
+  /** The template that the editor shows instead (`withEditorWording`). */
   readonly editorKey?: string;
   /** The whole text in Chinese, if a user's file provides it. */
   readonly chinese?: string;

@@ -57,7 +57,8 @@ export interface ServerDiscoverer {
   updateContainers(rows: readonly ContainerRow[], mayExamine: boolean): void;
   /**
    * Waits for examinations in progress, for at most the given time, ms.
-   * @param containerScope `all` includes containers whose command names no server, such as those with a process supervisor
+   * @param containerScope `all` includes containers whose command names no server, such as those with a process
+   * supervisor
    * @returns whether there were any
    */
   waitForExaminations(timeoutMs: number, containerScope?: 'likely' | 'all'): Promise<boolean>;

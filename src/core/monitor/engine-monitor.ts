@@ -163,7 +163,7 @@ export class EngineMonitor implements NodeProvisioner {
     await this.#initialCreationCheck;
   }
 
-  /** {@inheritDoc WorkInProgress.readWorkEndedCheck} */
+  /** {@inheritDoc UnfinishedWorkTracker.readWorkEndedCheck} */
   async readWorkEndedCheck(topologyId: string): Promise<(lease: string) => boolean> {
     return this.#lister.work.readWorkEndedCheck(await this.connect(), topologyId);
   }
@@ -274,7 +274,7 @@ export class EngineMonitor implements NodeProvisioner {
     if (!isVerified) this.credentials.forget(topologyId);
   }
 
-  /** Call when an operation starts to add nodes to a topology. `addition` is the id in their labels. */
+  /** Call when an operation starts to add nodes to a topology. `additionId` is the id in their labels. */
   beginAdding(additionId: string): void {
     this.#lister.completionTracker.runningAdditionIds.add(additionId);
   }

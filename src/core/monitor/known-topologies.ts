@@ -60,7 +60,7 @@ interface EngineMonitors {
 /**
  * The known topology for a topology file: the one created from it, or else one with the same name, which may have been
  * created in another way.
- * @param fileId the file's mark
+ * @param fileId identifies the file, as `TopologySnapshot.file` does
  */
 export function topologyOfFile(
   { all }: EngineMonitors,

@@ -21,7 +21,8 @@ const hasNoClientLocation = (spec: Spec): boolean =>
   spec.shape !== 'replication' && spec.clients === undefined;
 
 /**
- * The spec of a new topology, with clients on the host if the spec does not specify them and {@link reachesOnlyPublishedPorts}.
+ * The spec of a new topology, with clients on the host if the spec does not specify them and {@link
+ * reachesOnlyPublishedPorts}.
  * @param nodeAddress the address of a node from a first attempt at the topology
  * @returns the same object if nothing changes
  * @throws Failure

@@ -16,11 +16,10 @@ const creationOperationOf = (topology: TopologySnapshot): RunningOperation => ({
   since: 0,
 });
 
-/** The operations of this and other processes, until the servers have settled. */
+/** The operations of this and other processes. Each is kept until its servers have had time to stabilize. */
 export class RunningOperations {
-  /** Marks the announcements of the operations that begin here. */
+  /** Identifies the announcements of the operations that begin here, as their `origin`. */
   readonly origin: string = randomUUID();
-  /** Maps each operation to the id of its topology. */
   readonly #topologyIdByOperation = new Map<RunningOperation, string>();
 
   constructor(private readonly onChange: (topologyId: string) => void) {}

@@ -14,7 +14,7 @@ import { NO_ANNOTATOR, type SnapshotAnnotator } from './snapshot-annotator';
 /** The state of the engine in use. `idle`: nothing has needed it yet. */
 export type EngineStatus =
   | { readonly kind: 'idle' }
-  /** `delay`: why it takes longer than usual, if it does. */
+  /** `delayReason`: why it takes longer than usual, if it does. */
   | { readonly kind: 'connecting'; readonly name: string; readonly delayReason?: Text }
   | { readonly kind: 'ready'; readonly name: string; readonly version: string }
   | { readonly kind: 'unavailable'; readonly name: string; readonly failure: Failure };

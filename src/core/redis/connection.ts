@@ -127,7 +127,7 @@ export class NodeConnection {
   }
 
   /**
-   * Like {@link batch}, but with bytes in both directions, for keys that may not be valid text.
+   * Like {@link runAllSettled}, but with bytes in both directions, for keys that may not be valid text.
    * @throws NoRoute, NoReply
    */
   batchBytes(
@@ -151,7 +151,9 @@ export class NodeConnection {
     });
   }
 
-  /** @param isLateExecutionHarmless whether it is harmless if the server executes the commands after we have given up */
+  /**
+   * @param isLateExecutionHarmless whether it is harmless if the server executes the commands after we have given up
+   */
   async #awaitReplies<T>(
     client: RedisClient,
     replies: Promise<T>,

@@ -63,7 +63,7 @@ export interface ServerTarget {
   readonly key: string;
   /** The node's name, for errors. */
   readonly name: string;
-  /** The connection's name, if it has a special purpose: `OWN_CLIENT_NAME`, a colon, and that purpose. */
+  /** The connection's name, if it has a special purpose: `TOPOLOGY_LAB_CLIENT_NAME`, a colon, and that purpose. */
   readonly clientName?: string;
   /** For a server that is watched by address: the options with which redis-cli reaches it. */
   readonly redisCliOptions?: readonly string[];
@@ -71,7 +71,7 @@ export interface ServerTarget {
   readonly passwordInPod?: string | undefined;
   /** Its published port on the engine's host, or the address at which it is watched. */
   readonly published?: ServerAddress;
-  /** Whether `published` is an address that the user gave, and not one that a server announced. */
+  /** Whether `publishedAddress` is an address that the user gave, and not one that a server announced. */
   readonly isUserGivenAddress?: boolean;
   /** Its address in the container network with id `network`, if the engine may be on this machine. */
   readonly address?: ServerAddress & { readonly network?: string | undefined };

@@ -24,7 +24,7 @@ export class DnsStallDetector {
   #pendingCheck: Promise<boolean> | undefined;
 
   constructor({ isWaitingForDns, isSentinel }: ServerTarget) {
-    // Waiting does not help with a sentinel (see SentinelStalls).
+    // Waiting does not help with a sentinel (see SentinelStallDetector).
     this.#isWaitingForDns = isSentinel ? undefined : isWaitingForDns;
   }
 

@@ -159,7 +159,7 @@ function loginCommand(login: Login | undefined): [string, ...string[]] | undefin
 /**
  * Connects over the tunnel.
  * @param unprovenRoutes direct routes that may also lead to the server, which cannot be verified without the tunnel
- * @throws as openClient
+ * @throws as openRedisClient
  */
 async function fallBackToTunnel(
   attempt: ConnectAttempt,

@@ -84,7 +84,7 @@ export interface SentinelHello extends ServerAddress {
 /**
  * The sentinels that monitor a data node. The node does not list them, but they publish hello messages through it.
  * @returns undefined if there may be sentinels whose messages cannot be received
- * @throws as openClient
+ * @throws as openRedisClient
  */
 export async function collectSentinelHellos(target: ServerTarget): Promise<SentinelHello[] | undefined> {
   const { redis } = await openRedisClient(target, timeLimits.reply);

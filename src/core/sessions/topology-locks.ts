@@ -46,7 +46,7 @@ export class TopologyLocks {
   /**
    * Runs `action` while holding the topology's lock.
    * @param progressText describes the operation to anyone who wants the topology meanwhile
-   * @param action receives an operation that can prove that it still holds the lock
+   * @param action receives an operation that can check that it still holds the lock
    * @throws Failure saying which operation holds the topology, since when and where; what `action` throws
    */
   async whileLocked<O extends OperationContext, T>(
@@ -135,7 +135,7 @@ export class TopologyLocks {
   }
 }
 
-/** @throws LockLost, Failure */
+/** @throws LockLostFailure, Failure */
 async function assertLockHeld(
   lease: Lease,
   { id, name }: TopologySnapshot,

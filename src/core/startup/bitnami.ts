@@ -79,9 +79,9 @@ export class BitnamiVariables {
   readonly environment: TracedEnvironment;
 
   /**
-   * @param hasStandardScriptPaths false if its scripts are not where the builds that were tried have them. Only the plain meaning of
-   * each variable is then assumed, and none of the ways in which those builds overrule one.
-   * @throws UnknownStart
+   * @param hasStandardScriptPaths false if its scripts are not where the builds that were tried have them. Only the
+   * plain meaning of each variable is then assumed, and none of the ways in which those builds overrule one.
+   * @throws UnknownStartError
    */
   constructor(
     readonly image: BitnamiImage,

@@ -14,15 +14,15 @@ export interface ServerConfiguration {
   readonly login: Login | undefined;
   /** The path of its ACL file, as configured. */
   readonly aclFile: string | undefined;
-  /** The master it replicates. */
   readonly follows: { readonly ip: string; readonly port: number } | undefined;
   /**
-   * The file where a cluster node stores its view of the cluster; relative to `folder` unless it starts with a slash.
+   * The file where a cluster node stores its view of the cluster; relative to `dataFolder` unless it starts with a
+   * slash.
    */
   readonly clusterFile: string | undefined;
-  /** The name of its snapshot, in `folder`. */
+  /** The name of its snapshot, in `dataFolder`. */
   readonly snapshotFile: string;
-  /** The list of the parts of its append-only file, in `folder`. */
+  /** The list of the parts of its append-only file, in `dataFolder`. */
   readonly appendOnlyManifest: string;
   readonly folder: string | undefined;
   /** How it keeps its data on disk; undefined if another file, which it includes, may decide. */
@@ -141,7 +141,6 @@ export interface TlsFilePaths {
    * require client certificates.
    */
   readonly own: ClientCertificateFiles | undefined;
-  /** Whether it requires client certificates. */
   readonly mutual: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The description of a container that `readStart` works from, whether the container exists or is only defined. */
+/** The description of a container that `analyzeContainerStart` works from, whether the container exists or is only defined. */
 import type { TracedFileContent } from './content';
 import type { KnownImage } from './images';
 import { type TracedText, type TracedWord, toUntracedText } from './traced';

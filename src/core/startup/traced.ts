@@ -46,7 +46,6 @@ export interface TracedWord {
   readonly chars: TracedText;
   /** With its quotes; undefined if it is written in none of the user's files. */
   readonly spanWithQuotes: SourceSpan | undefined;
-  /** Set if it is an item of a YAML list. */
   readonly isYamlListItem?: boolean;
 }
 
@@ -125,7 +124,7 @@ export function splitTracedLines(chars: TracedText): TracedText[] {
   return lines.filter((line) => line.length > 0);
 }
 
-/** Without the marks of empty values, so that positions in it are those in its text. */
+/** Drops the placeholders of empty values, so that the indexes of the characters are those in their string. */
 export const withoutEmptyValuePlaceholders = (chars: TracedText): TracedText =>
   chars.filter(({ char }) => char !== '');
 

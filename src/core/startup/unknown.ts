@@ -1,5 +1,6 @@
 /**
- * The errors with which `readStart` gives up. Anything that it does not follow exactly makes the whole start unknown.
+ * The errors with which `analyzeContainerStart` gives up. Anything that it does not follow exactly makes the whole
+ * start unknown.
  */
 import { type Text, text } from '../model/text';
 import type { SourceSpan } from './traced';

@@ -93,7 +93,7 @@ export type ExerciseCheck = (
 };
 
 /**
- * Code that checks and solves a step. A plan has either none, or only the `BUILT_IN_STEPS` of its shape, in their
+ * Code that checks and solves a step. A plan has either none, or only the `BUILT_IN_EXERCISE_STEPS` of its shape, in their
  * order.
  */
 export interface BuiltInCheck {

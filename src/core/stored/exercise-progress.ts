@@ -64,7 +64,7 @@ export const exerciseNoteDedupKey = (note: ExerciseNote): string =>
     .filter(Boolean)
     .join('-');
 
-/** Merges two records of progress. @returns `known` itself if `incoming` adds nothing */
+/** Merges two records of progress. @returns `current` itself if `incoming` adds nothing */
 export function mergeExerciseProgress(
   current: ExerciseProgress,
   incoming: ExerciseProgress,

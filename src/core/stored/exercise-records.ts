@@ -108,7 +108,7 @@ export interface ExerciseAttempt {
   readonly progress: ExerciseProgress;
   /** The topology ids of all attempts at the exercise, this one included. */
   readonly attempts: readonly string[];
-  /** Its nodes. Read it with `isLayout`. */
+  /** Its nodes. Read it with `isReportNodeInfoList`. */
   readonly layout: unknown;
   /** The version of the container engine. */
   readonly engine?: string | undefined;

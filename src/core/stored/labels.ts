@@ -102,7 +102,7 @@ export interface TopologyLabels {
   /** The topology's id. */
   readonly topology: string;
   readonly name: string;
-  /** The mark of the topology file it was created from, if any. */
+  /** Identifies the topology file that it was created from, if any. */
   readonly file?: string | undefined;
   /** On nodes and their volumes: the machine of a Swarm on which they belong. */
   readonly machine?: string | undefined;

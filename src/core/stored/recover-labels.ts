@@ -100,7 +100,7 @@ function withShapeSettings(
 /**
  * The labels for the containers of nodes that have none, in the same order.
  * @param existingLabels the labels of the containers that are left
- * @param planNodes the nodes with which a topology is created
+ * @param planNodes returns the nodes with which a topology is created
  */
 export function recoverNodeLabels(
   topology: TopologyLabels,

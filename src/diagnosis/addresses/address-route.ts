@@ -47,7 +47,7 @@ export class AddressRoute {
   readonly #logins: readonly Login[];
   readonly #entry: WatchedAddressEntry;
   #serverLocalAddress: ServerLocalAddress | undefined;
-  /** The run id and link state for which `#ownAddress` was queried. */
+  /** The run id and link state for which `#serverLocalAddress` was queried. */
   #localAddressCacheKey = '';
 
   constructor(

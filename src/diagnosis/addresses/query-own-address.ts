@@ -10,10 +10,10 @@ const addressField = (reply: unknown, name: string): ServerAddress | undefined =
 const isPortForwardTarget = ({ host }: ServerAddress): boolean => host === '127.0.0.1' || host === '::1';
 
 /**
- * Whether we reach a server at its own address, and otherwise what that address is. Before 6.2, or if CLIENT is
- * forbidden, only its port can be compared.
- * @param isLinkedReplica whether it is a replica that is connected to its master. That link shows its address even through a
- *   port forward
+ * Returns whether we reach a server directly at its local address, and otherwise what that address is. Before 6.2, or
+ * if CLIENT is forbidden, only its port can be compared.
+ * @param isLinkedReplica whether it is a replica that is connected to its master. That link shows its address even
+ * through a port forward
  * @throws NoRoute, NoReply
  */
 export async function queryServerLocalAddress(

@@ -135,7 +135,10 @@ export const describeRedirection = ({ shape }: TopologySnapshot, address: Text):
     ? text('the cluster redirects it to {0}', address)
     : text('the sentinels send it to {0}', address);
 
-/** Describes what happens to a client that takes its map from a node for which {@link isSelfAddressContradictedByPeers} holds. */
+/**
+ * Describes what happens to a client that takes its map from a node for which {@link isSelfAddressContradictedByPeers}
+ * holds.
+ */
 export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text =>
   text(
     'one that begins at {0} is first sent to {1}, and stalls or fails',
@@ -143,7 +146,7 @@ export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text 
     formatHostPort(address),
   );
 
-/** Adds the evidence to a walk's nodes. They have none, because the walk runs while the evidence is gathered. */
+/** Adds the evidence to the probed nodes. They have none, because the probe runs while the evidence is gathered. */
 export function withNodeEvidence(
   { nodes }: TopologySnapshot,
   probeResults: ClientProbeResults,

@@ -17,7 +17,7 @@ export function identifyingContainersOf({ nodes }: TopologySnapshot): string[] {
 /**
  * Treats topologies and containers that were created elsewhere as one complete topology, for as long as this process
  * runs. The list becomes its name, so that advice names it in a way that works in the next command.
- * @param commaSeparatedNames their names, separated by commas
+ * @param commaSeparatedNames the names of the topologies and containers
  * @throws Failure if one of them does not exist, or was created here
  */
 export async function groupAsOneTopology(

@@ -23,7 +23,10 @@ import { areDeployedTogether } from '../discovery/grouping/container-proximity';
 import { commandCreatesOnlyMasters } from '../repair-plans/create-cluster';
 import type { EvidenceRound } from './evidence-round';
 
-/** Counts a cluster node's keys in doubtful slots, and tries its addresses. @throws NoRoute, NoReply, ServerError */
+/**
+ * Counts a cluster node's keys in unowned or open slots, and tries its addresses.
+ * @throws NoRoute, NoReply, ServerError
+ */
 export async function readClusterEvidence(
   node: NodeSnapshot,
   connection: NodeConnection,

@@ -86,7 +86,7 @@ export function matchEachNode(matchItem: ItemMatcher<NodeSnapshot>): MatchFinder
   return (snapshot) => snapshot.nodes.flatMap((node) => withNodeId(node, matchItem(node, snapshot)));
 }
 
-/** Like {@link matchEachNode}, for the nodes of one role, as in `onEachOf(mastersIn, …)`. */
+/** Like {@link matchEachNode}, for the nodes of one role, as in `matchEachNodeOf(mastersIn, …)`. */
 export function matchEachNodeOf<T extends { readonly node: NodeSnapshot }>(
   listItems: (snapshot: TopologySnapshot) => readonly T[],
   matchItem: ItemMatcher<T>,

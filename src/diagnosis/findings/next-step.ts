@@ -89,7 +89,7 @@ function handshakeOptions(link: NodeLink): string[] | undefined {
   ];
 }
 
-/** Advice for a link that is down although `checkLink` finds no mismatch. */
+/** Advice for a link that is down although `findLinkMismatch` finds no mismatch. */
 export function adviseOnUnexplainedLink(link: NodeLink): Text {
   const { from, to, dialed } = link;
   const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
@@ -141,8 +141,8 @@ const hasRecentLoginErrors = ({ evidence }: NodeSnapshot): boolean =>
   Object.keys(evidence?.newErrors ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
 
 /**
- * The causes that cannot explain why a link is down. It is not enough that `checkLink` finds no mismatch, because it
- * also finds none in settings that it cannot see.
+ * The causes that cannot explain why a link is down. It is not enough that `findLinkMismatch` finds no mismatch,
+ * because it also finds none in settings that it cannot see.
  */
 function ruledOutCausesOf(link: NodeLink): ConditionalList<Text> {
   const { from, to } = link;

@@ -53,7 +53,7 @@ export function sortedClusterMembersIn(snapshot: TopologySnapshot): AddressedClu
 export const respondingClusterMasters = (snapshot: TopologySnapshot): AddressedClusterMember[] =>
   sortedClusterMembersIn(snapshot).filter(({ node }) => observedRole(node) === 'master');
 
-/** The `lacks` of a condition that every responding cluster node has to meet. */
+/** Builds the `describeUnmet` of a condition that every responding cluster node has to meet. */
 export const requireOfEveryMember =
   (findUnmet: (member: AddressedClusterMember) => string | undefined): StepCondition['describeUnmet'] =>
   (snapshot) =>

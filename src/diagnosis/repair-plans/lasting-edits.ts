@@ -404,7 +404,7 @@ function recreationEdit(
         dataFolderOf(node),
       );
     case 'fixedAddress':
-      // `LastingAddresses` fixes those of all nodes.
+      // `StableAddressPlanner` fixes the addresses of all nodes.
       return undefined;
     case 'publish':
       return text('add “127.0.0.1:{0}:{0}” to its ports', node.port);

@@ -54,7 +54,7 @@ export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): R
 /**
  * Plans a repair: which commands go to which node, or why it is refused. Pure: the same snapshot and counts always give
  * the same plan.
- * @param keyCounts counts for the slots that `slotsToCount` returns
+ * @param keyCounts counts for the slots that `slotsNeedingKeyCounts` returns
  * @param networksWithoutFixedIps the networks in which the engine allows no fixed addresses, for `fixAddress`
  * @param
  * outdatedNodeIds the stopped nodes whose files lack recent writes, for `startNodes`

@@ -48,7 +48,10 @@ export interface FindingRepairPlan {
   readonly plan: RepairPlan;
   /** Empty if there is nothing to choose. */
   readonly strategies: readonly RepairStrategy[];
-  /** The edits for the user's own files or commands, as far as the containers show them. See {@link editsForUnreadNodes}. */
+  /**
+   * The edits for the user's own files or commands, as far as the containers show them. See {@link
+   * editsForUnreadNodes}.
+   */
   readonly edits: readonly PermanentConfigEdit[];
 }
 
@@ -76,7 +79,7 @@ export interface RepairPreview {
 /**
  * Plans what a repair would do. A finding whose repair is refused or needs a decision does not hold up the others.
  * Changes nothing.
- * @throws Failure or StrategyNeeded if every repair is refused or needs a decision
+ * @throws Failure or StrategyNeededFailure if every repair is refused or needs a decision
  */
 export async function planRepairs(
   app: Application,

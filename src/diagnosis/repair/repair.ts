@@ -70,7 +70,7 @@ export interface RepairOutcome extends RepairRecheckResult {
 
 /**
  * Plans and runs the repair of one finding, or of all. If a key has two values, both are kept.
- * @throws Failure, StrategyNeeded, Cancelled
+ * @throws Failure, StrategyNeededFailure, Cancelled
  */
 export async function repairTopology(
   app: Application,

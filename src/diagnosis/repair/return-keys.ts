@@ -65,7 +65,7 @@ interface KeyReturnContext {
  * the owner is only deleted here if the values are equal. Otherwise the user decides which one to keep; without a
  * decision, both stay and the slot stays open, but all other keys are moved.
  * Notes the conflict that is left, and whether keys have lost compaction rules or their protection from eviction.
- * @throws LossRefused, which leaves that slot open; Failure; Cancelled between slots. Keys moved so far stay moved, and none is lost
+ * @throws LossNotAcceptedFailure, which leaves that slot open; Failure; Cancelled between slots. Keys moved so far stay moved, and none is lost
  */
 export async function returnKeysToSlotOwner(context: RepairStepContext, step: ReturnKeysStep): Promise<void> {
   const { topology, operation } = context;

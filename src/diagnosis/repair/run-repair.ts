@@ -276,7 +276,7 @@ async function promoteReplica(
   remarks.push(...(result.remarks ?? []));
 }
 
-/** Connects a node's running container to a network. @throws LossRefused, Failure, Cancelled */
+/** Connects a node's running container to a network. @throws LossNotAcceptedFailure, Failure, Cancelled */
 async function joinNetwork(context: RepairStepContext, step: JoinNetworkStep): Promise<void> {
   const { monitor, topology, operation, remarks } = context;
   const { network, address } = step;

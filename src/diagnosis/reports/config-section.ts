@@ -6,7 +6,7 @@ import { text } from '../../core/model/text';
 /** A directive whose running value differs from the file, or from the default if the file does not set it. */
 interface ConfigDifference {
   readonly directive: string;
-  /** Whether `expected` comes from the file; otherwise it is the server's default. */
+  /** Whether `startupValue` comes from the file; otherwise it is the server's default. */
   readonly inFile: boolean;
   readonly expected: string;
   readonly running: string;

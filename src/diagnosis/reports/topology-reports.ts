@@ -77,7 +77,7 @@ export function topologySetupDocument({ at, topology, nodes, wiring }: TopologyS
   };
 }
 
-/** The document of `setupDocument`, followed by the verification and the failovers. */
+/** The document of `topologySetupDocument`, followed by the verification and the failovers. */
 export function topologyReportDocument(
   setup: TopologySetup,
   { checks, conditions, allowsWrites, activity, sentinelLogs }: VerificationObservations,

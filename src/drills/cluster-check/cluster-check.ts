@@ -48,7 +48,7 @@ export interface CheckedProgramRequest extends CheckForwarderRequest {
  * Starts to record what programs send to a topology, including its replicas. It changes nothing, so it takes no lock.
  * @param acceptedFindingIds the ids of findings that the user has accepted
  * @param program if given, it gets a forwarder, which sees batches and rejected commands. MONITOR is needed as well:
- *   only it shows the commands of scripts, and of programs that connect directly
+ * only it shows the commands of scripts, and of programs that connect directly
  * @throws Failure, Cancelled
  */
 export async function startClusterCheck(

@@ -60,7 +60,7 @@ export class DrillWriter {
 
   /**
    * @param prefix common prefix of all keys; in a cluster with a hash tag, so that they share a slot
-   * @param usesLongTimeout whether it stays with a master that is slow to reply
+   * @param usesLongTimeout whether the writer stays with a master that is slow to reply
    */
   constructor(
     readonly prefix: string,
@@ -127,7 +127,7 @@ export class DrillWriter {
     this.#writeLoop = this.#runWriteLoop();
   }
 
-  /** Resolves when the current write has ended. A patient one is left to end with its connection. */
+  /** Resolves when the current write has ended. A write with the long timeout is left to end with its connection. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await (this.usesLongTimeout
@@ -263,8 +263,8 @@ export class DrillClientConnections {
   readonly #connections = new Map<string, NodeConnection>();
 
   /**
-   * @param mayTunnelThroughContainers whether nodes may be reached at their container's loopback address as a last resort. Not
-   *   when a network is disconnected: that would bypass the fault
+   * @param mayTunnelThroughContainers whether nodes may be reached at their container's loopback address as a last
+   * resort. Not when a network is disconnected: that would bypass the fault
    */
   constructor(
     private readonly monitor: RedisServerAccess,

@@ -95,9 +95,9 @@ export async function beginFault(
 
 /**
  * Waits for a moment while a fault lasts, and does what keeps it going.
- * @param beforeMs how long the fault had lasted at the previous call; 0 at first
+ * @param previousLastedMs how long the fault had lasted at the previous call; 0 at first
  * @param lastedMs how long it has lasted now
- * @throws Failure, LockLost, NoRoute, NoReply, ServerError
+ * @throws Failure, LockLostFailure, NoRoute, NoReply, ServerError
  */
 export function continueFault(
   work: Work<NodeProvisioner>,

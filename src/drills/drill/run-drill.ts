@@ -367,7 +367,8 @@ function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
 
 /**
  * Waits until the topology is as healthy as before. Cancelling ends the wait and keeps the result so far.
- * @param needsStablePeriod whether clients may be on a replaced master without noticing, or a failover may only be beginning
+ * @param needsStablePeriod whether clients may be on a replaced master without noticing, or a failover may only be
+ * beginning
  * @returns the last health, and what is still wrong when the wait ends early
  */
 async function waitForRecovery(

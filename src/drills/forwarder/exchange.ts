@@ -9,7 +9,7 @@ export interface ForwardedCommand {
   readonly subcommand?: string | undefined;
   /** Its first key or channel, with one character for each byte. A long one is clipped. */
   readonly key: string | undefined;
-  /** Whether it is known to wait for data, as BLPOP does. `WorkClassifier` also knows those that the server has named. */
+  /** Whether it is known to wait for data, as BLPOP does. `CommandClassifier` also knows those that the server has named. */
   readonly blocks: boolean;
   /** How long it asks to wait, in ms; 0 is forever. */
   readonly blockMs?: number | undefined;

@@ -31,7 +31,7 @@ export interface ForwarderOptions {
 export class Forwarder {
   readonly #server: Server;
   readonly #secureContext: SecureContext | undefined;
-  /** The clients' sockets, including those that have no link yet. */
+  /** The clients' sockets, including those that have no forwarded connection yet. */
   readonly #sockets = new Set<Socket>();
   /** The forwarded connections, with the names of their nodes. */
   readonly #nodeByConnection = new Map<ForwardedConnection, string>();

@@ -65,7 +65,7 @@ export const commandTakesAddress = (name: string): boolean => COMMANDS_WITH_ADDR
 
 /**
  * Replaces the address of a forwarder, which servers cannot reach, with that of its node.
- * @param bytes the complete arguments of a command that {@link commandTakesAddress}
+ * @param bytes the complete arguments of a command for which {@link commandTakesAddress} is true
  */
 export function translateArgumentAddresses(bytes: Buffer, { nodeAddressBehind }: AddressTranslation): Buffer {
   const args = parseResp(bytes.toString('latin1'));

@@ -165,7 +165,7 @@ export class ConnectedProgramList {
 
   /**
    * @param onListed called when a node has listed its clients, so that {@link update} has something new
-   * @param getActivity the latest entries of the topology, which include the drills of other processes
+   * @param getActivity returns the latest entries of the topology, which include the drills of other processes
    */
   constructor(
     private readonly monitor: ProgramMonitor,

@@ -20,7 +20,7 @@ const BACKSLASH = 0x5c;
 const decodeEscape = (_: string, hex: string | undefined, char = ''): string =>
   hex === undefined ? (CONFIG_ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(hex, 16));
 
-/** Turns the bytes of such a connection into events. */
+/** Turns the bytes of a connection that has sent MONITOR into events. */
 export class MonitorParser {
   /** How much the server has sent, without its lists of clients. */
   commandBytes = 0;
@@ -72,7 +72,7 @@ export class MonitorParser {
   }
 }
 
-/** Each word is a copy, so keeping a key does not keep the values beside it. */
+/** Each argument is a copy, so keeping a key does not keep the line's values in memory. */
 function parseCommand(line: Buffer, isTruncated: boolean): MonitorFeedCommand | undefined {
   const quoteOffsets: number[] = [];
   for (let i = 0; i < line.length; i++) {

@@ -92,7 +92,10 @@ const LAUNCHER_PATTERN =
 export const hasOnlyLauncherName = ({ name, command = '' }: ProgramIdentity): boolean =>
   name === '' && command.split(' ').every((word) => LAUNCHER_PATTERN.test(word));
 
-/** `programName` for the start of a sentence. A program without a name needs its address only if others look like it. */
+/**
+ * `programDisplayName` for the start of a sentence. A program without a name needs its address only if others look like
+ * it.
+ */
 export function programSentenceSubject(
   program: ProgramIdentity,
   programs: readonly ProgramIdentity[],

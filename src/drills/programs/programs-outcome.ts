@@ -117,7 +117,9 @@ export function summarizePrograms(programs: readonly ProgramImpact[]): Text {
 const mayMissMessages = ({ work = [], silentMs }: ProgramImpact): boolean =>
   silentMs > 0 && work.some((one) => /^[PS]?SUBSCRIBE /.test(one));
 
-/** @param activePrograms the programs that were seen working, and came back; `firstJudged` is the first of them */
+/**
+ * @param activePrograms the programs that were seen working, and came back; `firstActiveProgram` is the first of them
+ */
 function describeSurvivedPrograms(
   activePrograms: readonly ProgramImpact[],
   programs: readonly ProgramImpact[],

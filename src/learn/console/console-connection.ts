@@ -50,7 +50,7 @@ export class ConsoleConnection {
 
   /**
    * Connects unless it is connected, and selects the same database as before.
-   * @throws Failure, once, if more than that was lost with the last connection; otherwise as `openClient`
+   * @throws Failure, once, if more than that was lost with the last connection; otherwise as `openRedisClient`
    */
   async open(target: ServerTarget): Promise<void> {
     if (this.#isOpen) return;

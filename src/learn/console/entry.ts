@@ -34,7 +34,7 @@ export interface ConsoleEntry {
   readonly path?: KeyRoute | undefined;
   /** The evidence that a check gives for an exercise's report. */
   readonly evidence?: EvidenceTag;
-  /** In the first entry of a check: the nodes at that time. Read it with `isLayout`. */
+  /** In the first entry of a check: the nodes at that time. Read it with `isReportNodeInfoList`. */
   readonly layout?: unknown;
 }
 

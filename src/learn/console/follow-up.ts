@@ -109,7 +109,7 @@ export function mustWaitForClusterGossip({ args, node, topology }: EnteredComman
   );
 }
 
-/** @param commands `correct` is suggested if another node was meant, and `inspect` otherwise */
+/** @param commands `forAddress` is suggested if another node was meant, and `inspect` otherwise */
 function failedConnectionEffect(
   { node, topology }: EnteredCommand,
   host: string,

@@ -23,7 +23,7 @@ const actionKeyOf = (action: ExerciseStepAction): string =>
 
 /**
  * Performs the actions that the learner is shown for a step, each once, until the servers' state completes the step.
- * @throws LossRefused if a node would discard keys of its own; Failure, Cancelled
+ * @throws LossNotAcceptedFailure if a node would discard keys of its own; Failure, Cancelled
  */
 export async function performBuiltInStep(
   monitor: NodeProvisioner,

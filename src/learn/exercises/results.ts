@@ -112,7 +112,7 @@ export async function listExerciseAttempts({ monitor }: Application): Promise<Li
 
 export interface ExerciseResultSummary {
   readonly plan: ExercisePlan;
-  /** How many of its `count` steps the furthest attempt has done. */
+  /** How many of its `totalSteps` the furthest attempt has done. */
   readonly done: number;
   readonly count: number;
 }

@@ -9,8 +9,9 @@ export interface PasteLineToSend {
 }
 
 /**
- * The lines to send for the commands that the user has confirmed, with a SELECT wherever the tutorial is in another database.
- * @param promptSuffixByNode the prompts' modes by node name
+ * Returns the lines to send for the commands that the user has confirmed, with a SELECT wherever the tutorial is in
+ * another database.
+ * @param promptSuffixByNode what redis-cli adds to its prompt, such as `[2]`, by node name
  */
 export function pasteLinesToSend(
   commands: readonly PlannedPasteCommand[],

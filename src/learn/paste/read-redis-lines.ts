@@ -73,7 +73,7 @@ export function readUnpromptedLine(
   return undefined;
 }
 
-/** @param prompt the match of `REDIS_PROMPT` */
+/** @param prompt the match of `REDIS_PROMPT_PATTERN` */
 export function readRedisPromptLine(
   state: PasteReaderState,
   rest: string,

@@ -24,7 +24,7 @@ import { withReshardAnswer } from './read-tool';
 
 /** Whose output the next line may be. */
 type ExpectedOutput =
-  /** `isAdjacent`: no empty line has come since the command. `hasProse`: a sentence has. */
+  /** `isDirectlyBelowCommand`: no empty line has come since the command. `hasProse`: a sentence has. */
   | {
       readonly kind: 'reply';
       readonly command: PastedCommand;

@@ -83,7 +83,7 @@ async function describeUnappliedParts(
   ];
 }
 
-/** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */
+/** Changes a topology as planned, all under one lock. @throws LossNotAcceptedFailure, Failure, Cancelled */
 async function applyChange(
   app: Application,
   { request, plan: agreedPlan, restartCheck, unappliedRemarks }: CheckedChange,
@@ -184,7 +184,7 @@ export interface ApplyProposal extends Proposal<ApplySpecResult> {
   readonly lossAvoidanceAdvice: Text | undefined;
 }
 
-/** Plans to make a running topology match a request. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
+/** Plans to make a running topology match a request. May pull an image. @throws CannotChangeInPlaceFailure, Failure, Cancelled */
 export async function proposeApply(
   app: Application,
   topology: TopologySnapshot,

@@ -27,7 +27,7 @@ type WriteSettings = (
 /**
  * Sets and saves settings on running data nodes: on all of them, or on none.
  * @returns the losses that the user has accepted
- * @throws LossRefused, SettingsRestored, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, SettingsRolledBackFailure, Failure, Cancelled
  */
 export async function configureDataNodes(
   nodes: readonly NodeHandle[],
@@ -54,7 +54,7 @@ export async function configureDataNodes(
   return losses;
 }
 
-/** Sets options of a monitored master on all sentinels, or on none. @throws SettingsRestored, Failure, Cancelled */
+/** Sets options of a monitored master on all sentinels, or on none. @throws SettingsRolledBackFailure, Failure, Cancelled */
 export function changeSentinelSettings(
   sentinels: readonly NodeHandle[],
   masterName: string,

@@ -42,7 +42,7 @@ export interface RunningSettings {
   readonly memory: ReadonlyMap<string, ServerMemory>;
 }
 
-/** Resolves a request that can be carried out now. @throws CannotChangeInPlace, Failure */
+/** Resolves a request that can be carried out now. @throws CannotChangeInPlaceFailure, Failure */
 export function resolveApplyGoal(topology: TopologySnapshot, request: ApplyRequest): ApplyGoal {
   const { name, origin, state, spec } = topology;
   if (origin !== 'created')

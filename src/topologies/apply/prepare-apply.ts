@@ -29,7 +29,7 @@ import type { ApplyRequest } from './wanted-spec';
 /**
  * Asks the servers what they have, and plans a request. Changes nothing.
  * @param earlierPlan a plan whose settings need not be tried again if they are the same
- * @throws CannotChangeInPlace, Failure, Cancelled
+ * @throws CannotChangeInPlaceFailure, Failure, Cancelled
  */
 export async function prepareApply(
   work: Work,

@@ -51,7 +51,7 @@ export async function describeFileDifferences(
   }
 }
 
-/** Warns that a topology may only share its name with the one that a file means. @param fileId identifies the file */
+/** Warns that a topology may only share its name with the one that a file means. */
 export const createdFromOtherFileWarning = (
   { name, file }: TopologySnapshot,
   fileId: string,

@@ -67,7 +67,7 @@ interface ApplyRun extends ApplyOptions {
 
 /**
  * Carries out a plan, and reads the result back. Wherever it stops, the next plan for the same request has the rest.
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function runApply(
   options: ApplyOptions,

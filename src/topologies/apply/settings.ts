@@ -20,7 +20,6 @@ export interface WantedSetting {
   readonly lines: readonly string[];
   /** As CONFIG GET reports it. Undefined if only the file shows it, as with `rename-command`. */
   readonly value: string | undefined;
-  /** Whether a running server can change it. */
   readonly canChangeAtRuntime: boolean;
   /** Servers accept it for compatibility, and do nothing with it. */
   readonly isIgnoredByServer?: boolean;

@@ -152,7 +152,8 @@ function reportResult(
 /**
  * Replaces a topology's data with that of files on this machine.
  * @param paths snapshots, append-only files, or folders with them
- * @param seed given if the topology is new. If it is expendable, it is created again after a CreationRestartNeeded
+ * @param seed given if the topology is new. With `mayRecreateTopology`, it is created again after a
+ * CreationRestartNeededFailure
  * @throws Failure, Cancelled
  */
 export async function importIntoTopology(

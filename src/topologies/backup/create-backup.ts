@@ -123,8 +123,10 @@ export async function createBackup(
 }
 
 /**
- * Backs up one node before its data is replaced. The backup of a paused master also lists the writes that other nodes lack.
- * @param options `standIn` for a stopped node: a temporary server that has loaded its files. `ownWrites` if they have been read
+ * Backs up one node before its data is replaced. The backup of a paused master also lists the writes that other nodes
+ * lack.
+ * @param options `temporaryServer` for a stopped node: one that has loaded its files. `unreplicatedWrites` if they have
+ * been read
  * @throws Failure, Cancelled
  */
 export async function backUpNode(

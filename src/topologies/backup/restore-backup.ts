@@ -59,7 +59,7 @@ export interface RestoreContext extends OperationContext {
  * restored on failure or cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of
  * their slot, so the topology may have another shape than the one that was saved.
  * @param minSnapshotLoadBytes from this much data on, the masters load it as snapshots if they safely can
- * @throws LossRefused if not everything fits or can be carried over
+ * @throws LossNotAcceptedFailure if not everything fits or can be carried over
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
 export function restoreBackup(
@@ -107,7 +107,7 @@ export function restoreBackup(
   );
 }
 
-/** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
+/** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export function assertBackupRestorable(
   monitor: ServerAndContainerAccess,
   backup: SnapshotFiles,

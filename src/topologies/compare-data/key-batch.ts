@@ -1,6 +1,6 @@
 /**
- * A key as scripts pack it: name, size of its DUMP, expiry, content. Name and content are preceded by their lengths. The
- * content is the DUMP, or else its first byte and the name under which it is parked on the server.
+ * A key as scripts pack it: name, size of its DUMP, expiry, content. Name and content are preceded by their lengths.
+ * The content is the DUMP, or else its first byte and the name of the scratch key that holds it on the server.
  */
 export const KEY_RECORD_FORMAT = `'>I4c0I4dI4c0'`;
 
@@ -61,7 +61,7 @@ export class DumpedKeyBatch {
 
   /**
    * An encoded SELECT, and a RESTORE for each key.
-   * @param readDumpFromScratchKey reads a DUMP that is parked on the server
+   * @param readDumpFromScratchKey reads a DUMP that was too large for the batch
    */
   async *restoreCommands(
     readDumpFromScratchKey: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,

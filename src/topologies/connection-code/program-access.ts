@@ -70,7 +70,7 @@ export async function assertReachableFromThisMachine(
   assertPublishedLocally(info.onlyOn);
   // Docker publishes ports on the machine that has its bridges.
   if (nodes.some(({ container }) => hasLocalBridgeInterface(container?.networkId))) return;
-  // All ports are published on the same machine, so checking one port is enough. `waitForPorts` waits for the others.
+  // All ports are published on the same machine, so checking one port is enough. `waitForPublishedPorts` waits for the others.
   const publishedNodes = nodes.filter(({ container }) => container?.publishedPort !== undefined);
   const node = requireTopologyExists(publishedNodes.find(observedRole) ?? publishedNodes[0]);
   const publishedAddress = requireTopologyExists(findPublishedAddress(engine, node.container));

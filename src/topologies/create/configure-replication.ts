@@ -114,7 +114,7 @@ export class ServerExitedFailure extends Failure {}
 
 /**
  * Waits until a node's server answers PING.
- * @throws Failure with the node and its last error; ServerExited immediately if the server has exited
+ * @throws Failure with the node and its last error; ServerExitedFailure immediately if the server has exited
  */
 export async function waitForServer(
   node: NodeHandle,

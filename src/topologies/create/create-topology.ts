@@ -215,8 +215,8 @@ async function attemptCreation(
     await proveLock();
     await loadData?.(id, { ...operation, assertLockHeld: proveLock });
     if (loaderUser) await endSeedLockout(monitor, id, loaderUser);
-    // With loaded data, every node gets the mark.
-    // Otherwise, removing the first node would remove the only evidence that the loading has finished.
+    // With loaded data, every node gets the completion marker. Otherwise, removing the first node would remove the only
+    // evidence that the loading has finished.
     if (loadData) for (const node of createdContainers) await writeCompletionMarker(engine, [node]);
     else await writeCompletionMarker(engine, createdContainers);
     throwIfCancelled(operation.signal);
@@ -254,7 +254,7 @@ async function attemptCreation(
 
 /**
  * While this process was suspended, another may have finished the topology and stored data in it.
- * @throws LockLost, Failure
+ * @throws LockLostFailure, Failure
  */
 async function assertStillCreator(lease: WorkLease, id: string, name: string): Promise<void> {
   await lease.assertHeld().catch((error: unknown) => {
@@ -342,7 +342,7 @@ export async function rollBackCreation(
 }
 
 /**
- * Marks a topology as complete, once the checks have passed. The mark is a file in the first node's volume because
+ * Marks a topology as complete, once the checks have passed. The marker is a file in the first node's volume because
  * labels cannot be changed after creation. On a Swarm, the first node of each machine has it, so that it can be read
  * while other machines do not respond.
  * @param containers of its nodes, the first one first

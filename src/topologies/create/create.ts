@@ -35,7 +35,7 @@ export const describePortRangeOwner = async (
  * Creates a topology and waits until it is verified as ready. No lock is taken: nobody else knows the topology yet.
  * @param password the one that applications log in with; generated if omitted
  * @param machines the machines of a Swarm that get nodes; by default, all that respond
- * @param creationOptions the mark of its topology file, and what loads its first data
+ * @param creationOptions the id of its topology file, and the function that loads its first data
  * @returns the topology's id
  * @throws Failure, Cancelled; nothing is left behind in either case
  */
@@ -65,7 +65,7 @@ export async function setUpTopology(
 /**
  * Removes a topology created by this extension, along with its data.
  * @param isEndOfRun whether it belonged to a run; what is known about the image is then kept, to speed up the next run
- * @throws PartlyRemoved if a machine does not respond: the rest is removed when it does; Failure
+ * @throws PartialRemovalFailure if a machine does not respond: the rest is removed when it does; Failure
  */
 export async function tearDownTopology(
   app: Application,

@@ -136,7 +136,7 @@ type JoiningNodeInfo = Pick<PlannedNode, 'role' | 'shard' | 'machine'> &
 
 /**
  * Connects to a node that is not yet part of a snapshot.
- * @param caCertificate certificate of the topology's certificate authority; undefined: no TLS
+ * @param caCertificate the certificate of the topology's certificate authority; undefined without TLS
  */
 export function connectToNewNode(
   engine: Engine,

@@ -87,7 +87,7 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
   nodes: readonly T[],
 ): T[] => nodes.filter(({ machine }, i) => nodes.findIndex((one) => one.machine === machine) === i);
 
-/** The machines whose failure would leave fewer than `needed` of the given nodes. */
+/** The machines whose failure would leave fewer than `minNodeCount` of the given nodes. */
 export function singlePointOfFailureMachines(nodes: readonly NodeSnapshot[], minNodeCount: number): string[] {
   const nodesNotOn = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
   return swarmMachinesOf(nodes).filter((machine) => nodesNotOn(machine).length < minNodeCount);

@@ -31,7 +31,7 @@ interface PublishedPortProbe {
 
 /**
  * Waits until every server that responds does so on its published port too. It is no failure if none does: the engine's
- * socket may be all that this machine has of it, which `assertConnectable` reports to those who ask for addresses.
+ * socket may be all that this machine has of it, which `assertReachableFromThisMachine` reports to those who ask for addresses.
  * @throws Failure if only some ports of a topology of ours answer; Cancelled
  */
 export async function waitForPublishedPorts(

@@ -36,8 +36,8 @@ export const lacksDockerContext = ({ absentMachines = [] }: TopologySnapshot, ma
   absentMachines.some(({ name, state }) => name === machine && state === 'unreachable');
 
 /**
- * An unseen machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, which is no reason
- * to wait for a machine that merely has no Docker context.
+ * An unlisted machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, which is no
+ * reason to wait for a machine that merely has no Docker context.
  */
 export function findMachineBlockingChange(topology: TopologySnapshot): string | undefined {
   const mayMissCreatedNode =

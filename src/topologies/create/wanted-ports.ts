@@ -96,7 +96,7 @@ async function assertRequiredPortsKept(
   });
 }
 
-/** The needs that remain if preferred ports are given up. */
+/** The requirements that remain if preferred ports are given up. */
 export const withoutPreferredPorts = (
   requirements: PortRequirements,
   fields: readonly string[] = PORT_FIELDS,

@@ -47,8 +47,8 @@ async function waitUntilCaughtUp(
 const NEARLY_SYNCED_TIMEOUT_MS = 8000;
 
 /**
- * Waits, while clients keep writing, until the replica needs at most `withinMs` to reach the master's current offset.
- * Only then is it worth pausing writes.
+ * Waits, while clients keep writing, until the replica needs at most `catchUpTimeoutMs` to reach the master's current
+ * offset. Only then is it worth pausing writes.
  * @throws Failure saying what the replica lacks; Cancelled
  */
 export async function waitUntilNearlySynced(
@@ -82,8 +82,8 @@ const MAX_PAUSE_ATTEMPTS = 5;
 const PAUSE_RETRY_DELAY_MS = 250;
 
 /**
- * Pauses writes on the master and waits until the replica has caught up. If that takes longer than `withinMs`, writes
- * are resumed and it is tried again a little later, so that writers never wait long in vain.
+ * Pauses writes on the master and waits until the replica has caught up. If that takes longer than `catchUpTimeoutMs`,
+ * writes are resumed and it is tried again a little later, so that writers never wait long in vain.
  * @returns the pause, with the replica in sync; the caller releases it
  * @throws Failure, Cancelled, and connection errors; writes have been resumed by then
  */

@@ -58,7 +58,7 @@ export interface FailoverReadiness {
 /**
  * Checks that a replica can do the job of a master, and that the other nodes can follow it. Changes nothing.
  * @param predictReplica returns the replica as it will be at the failover, for a check ahead of time
- * @throws Failure if a planned failover would break replication; LossRefused; Cancelled, and connection errors
+ * @throws Failure if a planned failover would break replication; LossNotAcceptedFailure; Cancelled, and connection errors
  */
 export async function checkFailoverReadiness(
   task: Task,
@@ -139,7 +139,7 @@ export async function checkFailoverReadiness(
 
 /**
  * {@link checkFailoverReadiness} for the nodes of a plan that does not run yet.
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function checkPlannedFailover(
   task: Task,

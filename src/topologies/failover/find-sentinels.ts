@@ -57,7 +57,10 @@ const possibleSentinelsAt = ({ store }: TopologyReader, { host }: SentinelClient
         (refusesOurPassword(node) || node.answer.kind === 'sentinel'),
     );
 
-/** The locked servers that are connected to a topology as its sentinels. @throws Failure, NoRoute, NoReply */
+/**
+ * The servers that refuse our password and are connected to a topology as its sentinels.
+ * @throws Failure, NoRoute, NoReply
+ */
 export async function findPasswordRefusingSentinels(
   monitor: RedisServerAccess,
   topology: TopologySnapshot,

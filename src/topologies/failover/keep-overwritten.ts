@@ -18,7 +18,7 @@ import type { WriteBlocks } from '../write-pause/write-blocks';
  * it.
  * @param writeBlocks receives the nodes that accept writes, and must be kept until their data has been replaced
  * @returns a remark about each node that needed a backup
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function backUpOverwrittenNodes(
   task: Task,
@@ -41,7 +41,7 @@ export async function backUpOverwrittenNodes(
   return remarks;
 }
 
-/** Finds the nodes that need a backup. @throws LossRefused, Failure, Cancelled */
+/** Finds the nodes that need a backup. @throws LossNotAcceptedFailure, Failure, Cancelled */
 async function findNodesNeedingBackup(
   { monitor, topology, operation }: Task,
   overwrites: readonly PlannedOverwrite[],

@@ -257,7 +257,7 @@ async function promoteOrUndoDemotion(
   }
 }
 
-/** Makes the old master master again. @throws LockLost, Failure */
+/** Makes the old master master again. @throws LockLostFailure, Failure */
 const undoDemotion = (master: FailoverNode, successor: FailoverNode) =>
   sendUntilAccepted(
     master,
@@ -266,7 +266,7 @@ const undoDemotion = (master: FailoverNode, successor: FailoverNode) =>
     UNDO_DEMOTION_TIMEOUT_MS,
   );
 
-/** Makes a replica follow the master. @param timeoutMs how long to repeat the command @throws LockLost, Failure */
+/** Makes a replica follow the master. @param timeoutMs how long to repeat the command @throws LockLostFailure, Failure */
 export function redirectReplica(
   replica: FailoverNode,
   master: FailoverNode,
@@ -276,7 +276,7 @@ export function redirectReplica(
   return sendUntilAccepted(replica, [replicaOfCommand(master.ref)], toFailure, timeoutMs);
 }
 
-/** Repeats commands that a node must receive until it confirms them. @throws LockLost, Failure */
+/** Repeats commands that a node must receive until it confirms them. @throws LockLostFailure, Failure */
 async function sendUntilAccepted(
   node: FailoverNode,
   commands: readonly RedisCommand[],

@@ -16,7 +16,7 @@ import {
 } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
 
-/** Stops an operation that needs replies from these nodes. @throws Failure if one of them is locked */
+/** Stops an operation that needs replies from these nodes. @throws Failure if one of them refuses our password */
 export function assertPasswordAccepted(nodes: readonly NodeSnapshot[]): void {
   const names = nodes.filter(refusesOurPassword).map(({ name }) => name);
   if (names.length > 0)

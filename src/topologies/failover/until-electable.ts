@@ -24,7 +24,7 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
 /**
  * Waits until a cluster can elect a replica, whoever caused the last elections in its shard. Clients keep writing.
- * @param others the other replicas of its master
+ * @param otherReplicas the other replicas of its master
  * @returns whether it had to wait
  * @throws Failure, Cancelled
  */

@@ -74,7 +74,7 @@ const aclSetUserCommand = (name: string, rules: readonly string[]): string[] => 
 
 /**
  * Two batches of commands. The second may be sent only if the first has succeeded, or the users' rules would be lost.
- * @param loader gets the permissions of the user `like`, and no more
+ * @param loader gets the permissions of the user `permissionsFrom`, and no more
  */
 export function beginLockoutCommands(
   users: AclUsers,

@@ -7,7 +7,7 @@ import type { EngineMonitor } from '../../core/monitor/engine-monitor';
  * Reads the backlog of a partitioned master once, if polling has begun too late to count its writes. That pauses its
  * clients for a moment, so it is done only in a partition that the user has made, and while no operation or drill is
  * running.
- * @param countWrites is `countFromBacklog`, which activation does not load
+ * @param countWrites is `countUnreplicatedWritesFromBacklog`, which activation does not load
  * @returns a function that stops watching
  */
 export function watchPartitionedWrites(

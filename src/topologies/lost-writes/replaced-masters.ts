@@ -3,7 +3,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { mastersOf, replicationOf } from '../../core/model/topology';
 import { findReplacingMaster } from '../partition/plan-heal';
 
-/** A master that still runs beside the node that has taken its place. */
+/** A master that is still running although another node has replaced it. */
 export interface ReplacedMaster {
   readonly master: NodeSnapshot;
   readonly heir: NodeSnapshot;

@@ -76,7 +76,7 @@ export class NodeContentReader {
   }
 
   /**
-   * Answers a question of topologies/start-stop/newest-copy.
+   * Answers a `ShardQuestion` that compares the data of two nodes.
    * @param isUrgent whether clients are waiting
    * @returns undefined if that would take too long
    * @throws Cancelled

@@ -60,7 +60,10 @@ export class DataCopyComparer {
     );
   }
 
-  /** Whether `a` rather than `b` should go on, by proof or else by hints. It does not follow that `a` covers `b`. */
+  /**
+   * Whether `a` rather than `b` should be kept, by proof or else by hints. It does not follow that `a` has every write
+   * of `b`.
+   */
   isPreferredOver(a: ShardMember, b: ShardMember): boolean {
     if (this.hasAllWritesByHistory(b, a)) return false;
     // Hints that contradict each other choose no copy.

@@ -6,7 +6,7 @@ export const stopMasterFirstAdvice = (node: string, master: string): Text =>
   text('Stop {1} first, then bring {0} back, and start {1} last.', node, master);
 
 /**
- * What a start or restart would lose, and how to avoid that.
+ * Describes the data that a start or restart would lose, and how to avoid that.
  * @param nameOf gives the name for a node's id
  * @param isPausedOrCutOff whether the node that has the writes is paused or cut off, rather than stopped
  */

@@ -1,4 +1,4 @@
-/** What the bytes of a snapshot or an append-only file say about the data in it. */
+/** Reads facts about the data from the bytes of an RDB snapshot or an append-only file. */
 
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';

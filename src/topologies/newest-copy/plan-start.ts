@@ -96,7 +96,7 @@ class StartPlanner {
       (member) => member === defaultMaster || this.#shouldFollow(member, master),
     );
     const roles = { master, defaultMaster, otherMasters, demoted: mastersToDemote };
-    // Say a master restarts with all its data. planRestart has compared its replicas with it before the stop,
+    // Say a master restarts with all its data. planShardRestart has compared its replicas with it before the stop,
     // while clients could still write, so that is not repeated.
     const restartsWithAllData =
       this.action.comesBack && master === defaultMaster && master.copy.kind === 'whole';

@@ -1,4 +1,4 @@
-/** Reads what topologies/start-stop/newest-copy has to know of a node: from its replies, its log and its files. */
+/** Reads the facts that the shard planners need about a node, from its replies, its log and its files. */
 
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { readLogTail } from '../../core/docker/containers/logs';

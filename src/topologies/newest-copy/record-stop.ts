@@ -29,7 +29,8 @@ const warnUnrecorded = (log: Log, node: NodeSnapshot): ((error: unknown) => unde
   warnOnError(log, `the position of ${node.name} was not recorded`, isExpectedError);
 
 /**
- * Reads where a node's data lies in its replication stream. Call it right before the stop, and {@link recordStopPosition} after it.
+ * Reads where a node's data lies in its replication stream. Call it right before the stop, and {@link
+ * recordStopPosition} after it.
  * @returns undefined if the position is not worth recording, or cannot be read
  */
 export async function readInfoBeforeStop(

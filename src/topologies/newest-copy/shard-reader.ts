@@ -71,8 +71,8 @@ const NO_HINTS: RecencyHints = {
 };
 
 /**
- * Reads the facts that the planners of topologies/start-stop/newest-copy ask for. It changes nothing. Call {@link
- * close} in the end.
+ * Reads the facts that the shard planners ask for, and returns their plans. It changes nothing. Call {@link close} in
+ * the end.
  */
 export class ShardAnalyzer {
   /** Whether the last plan takes two copies to differ only because comparing them would have taken too long. */

@@ -126,7 +126,7 @@ export function keyCountsByDatabase(info: ReadonlyMap<string, string>): Map<numb
 
 export const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
 
-/** All keys of a server, a page at a time. @param scanOptions options of SCAN. @throws Failure, Cancelled */
+/** All keys of a server, a page at a time. @throws Failure, Cancelled */
 export async function* scanKeys(
   server: ConnectedServer,
   signal: AbortSignal,

@@ -141,7 +141,7 @@ export interface FailoverNode extends NodeHandle {
   /**
    * Sends commands that change who is master. Proves the topology lock first: two windows doing this at once could
    * create two masters.
-   * @throws LockLost, NoRoute, NoReply
+   * @throws LockLostFailure, NoRoute, NoReply
    */
   readonly sendUnderLock: (
     commands: readonly (readonly string[])[],

@@ -46,7 +46,7 @@ interface AppliedSettings {
 
 /**
  * Changes the settings and ACL users that differ from the wanted ones, and reads them back. Does not save them.
- * @param shouldSkip settings to leave as they are
+ * @param shouldSkip selects the settings to leave as they are
  * @throws NoRoute, NoReply, ServerError
  */
 export async function applyServerSettings(

@@ -22,8 +22,8 @@ interface WaitOptions {
 }
 
 /**
- * Polls until the test returns something other than NotYet.
- * @throws Failure on timeout, with what was awaited and the last NotYet
+ * Polls until the test returns something other than ConditionNotMet.
+ * @throws Failure on timeout, with what was awaited and the last ConditionNotMet
  * @throws Cancelled as soon as the signal is aborted
  */
 export async function waitUntil<T>(

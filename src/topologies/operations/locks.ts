@@ -24,7 +24,7 @@ type OperationCallback<O, T> = (operation: O) => Promise<T>;
 
 /**
  * Runs `action` with the lock, without it, or with the means to get it later, as the option `exclusive` says.
- * @throws TopologyBusy; what `action` throws
+ * @throws TopologyBusyFailure; what `action` throws
  */
 export function runWithLockMode<O extends OperationContext, T>(
   run: OperationRun,
@@ -118,7 +118,7 @@ function runWithTopologyLock<O extends OperationContext, T>(
 
 /**
  * Runs a step that needs the lock. If the operation locks only when needed, the lock is taken for that step.
- * @throws TopologyBusy; what `step` throws
+ * @throws TopologyBusyFailure; what `step` throws
  */
 export const runLockedStep = <T>(
   operation: OperationContext,
@@ -139,7 +139,7 @@ export interface LockAwareChange<T> {
 /**
  * Prepares a change and runs it. If the operation locks only when needed, the lock is taken only if the change asks for
  * it. The change is then prepared again, since any other operation may have run in between.
- * @throws TopologyBusy if the change needs the lock; what the change throws
+ * @throws TopologyBusyFailure if the change needs the lock; what the change throws
  */
 export async function runLockedIfNeeded<T>(
   { monitor, operation }: Work<TopologyReader>,

@@ -13,7 +13,10 @@ export interface OperationOutcome {
 export interface OperationOptions<T> {
   /** Shown to anyone who tries to start another operation on the topology. */
   readonly progressTitle: Text;
-  /** The operation's intended effects, which views then show as `doing`. Without them, it explains no symptom. */
+  /**
+   * The operation's intended effects, which views then show under its `progressTitle`. Without them, it explains no
+   * symptom.
+   */
   readonly effects?: OperationEffects | undefined;
   /** For an operation that also returns when it was canceled. */
   readonly hasSucceeded?: (result: T) => boolean;

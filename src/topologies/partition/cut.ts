@@ -111,7 +111,9 @@ async function readBindSetting(monitor: ServerAndContainerAccess, { id }: NodeSn
   return String(Array.isArray(reply) ? reply[1] : reply);
 }
 
-/** The shared connection would not do: it is replaced whenever a listing notices a move to or from the side door. */
+/**
+ * The shared connection would not do: it is replaced whenever a listing notices a move to or from `PARTITION_LOOPBACK_IP`.
+ */
 async function unbindFromLoopback(
   monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
@@ -195,7 +197,7 @@ async function restoreBind(
 ): Promise<void> {
   const { id } = requireContainer(node);
   if (isRunningOrPaused(node)) {
-    // Not the shared connection, as in `leaveLoopback`.
+    // The shared connection is not used, for the same reason as in `unbindFromLoopback`.
     using connection = openDedicatedConnection(monitor, node);
     const what = text('{0} could not be reconnected', node.name);
     await connection.run(['CONFIG', 'SET', 'bind', bind]).catch(rethrowAsFailure(what));

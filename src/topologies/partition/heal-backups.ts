@@ -54,7 +54,7 @@ export class PartitionHealBackups {
   /** By node id, the id of the master that replaces it. */
   readonly #successorIds = new Map<string, string>();
 
-  /** @param partitionStartedAt when the partition began, in ms since 1970 */
+  /** @param partitionStartedAt in ms since 1970 */
   constructor(
     private readonly task: Task,
     private readonly partitionStartedAt: number,
@@ -65,7 +65,7 @@ export class PartitionHealBackups {
     return [...this.#failures.values()];
   }
 
-  /** The ids of the nodes that were found to have the same contents as their winners. */
+  /** The ids of the nodes that were found to have the same contents as the masters that replace them. */
   get identicalNodeIds(): readonly string[] {
     return this.#identicalNodeIds;
   }
@@ -95,9 +95,10 @@ export class PartitionHealBackups {
   }
 
   /**
-   * Backs a node up, unless it has no writes of its own. It does so only once. The writes of a master have to be paused.
+   * Backs a node up, unless it has no writes of its own. It does so only once. The writes of a master have to be
+   * paused.
    * @param successor undefined if any other node of its shard may replace it
-   * @throws LossRefused, Cancelled
+   * @throws LossNotAcceptedFailure, Cancelled
    */
   async save(
     topology: TopologySnapshot,

@@ -27,11 +27,11 @@ export interface DataAtRisk {
    * yet replace.
    */
   readonly winner: NodeSnapshot | undefined;
-  /** False if the winner, or the backup of the node's own master, is proven to have all of its writes. */
+  /** False if the successor, or the backup of the node's own master, is proven to have all of its writes. */
   readonly needsBackup: boolean;
   /**
-   * Whether the node has a winner that no election across the partition can replace, so it may be told to follow that
-   * winner.
+   * Whether the node has a successor that no election across the partition can replace, so it may be told to follow
+   * that successor.
    */
   readonly isDecided: boolean;
 }

@@ -50,7 +50,7 @@ export async function findExitedMasters(
 
 /**
  * The losses of those masters that are replicas now. Nobody can count their writes.
- * @param compared the ids of the nodes that were found to have nothing of their own after their restart
+ * @param identicalNodeIds the ids of the nodes that were found to have nothing of their own after their restart
  */
 export function lossesOfExitedMasters(
   masters: readonly ExitedMaster[],

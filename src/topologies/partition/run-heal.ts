@@ -1,7 +1,7 @@
 /**
- * Heals a partition so that every acknowledged write is afterwards on the master or in a backup. Masters that are at stake hold
- * back writes from before their backup until they are replicas, or until nobody doubts them any more, however long that takes.
- * The record of the partition goes last, so another heal can take over after any step.
+ * Heals a partition so that every acknowledged write is afterwards on the master or in a backup. Masters that may be
+ * replaced hold back writes from before their backup until they are replicas, or until no node disputes their role,
+ * however long that takes. The record of the partition is removed last, so another heal can take over after any step.
  */
 
 import {
@@ -79,7 +79,7 @@ const AGREEMENT_TIMEOUT_MS = 60_000;
 /** How often masters are paused until no further one is at stake. */
 const MAX_PAUSE_ATTEMPTS = 3;
 
-/** @throws LossRefused if a node may discard data that cannot be backed up */
+/** @throws LossNotAcceptedFailure if a node may discard data that cannot be backed up */
 export function refuseLossOnUnresponsiveNodes({ unresponsive }: HealPlan, operation: OperationContext): void {
   assertLossAccepted(
     operation,
@@ -95,7 +95,7 @@ export function refuseLossOnUnresponsiveNodes({ unresponsive }: HealPlan, operat
 /** Gets the losses that only a heal knows of, and its proofs that a replaced master has lost nothing. */
 type LossListener = (losses: readonly DataLoss[]) => Promise<void>;
 
-/** @throws LossRefused, Failure, Cancelled; running it again continues */
+/** @throws LossNotAcceptedFailure, Failure, Cancelled; running it again continues */
 export async function runPartitionHeal(
   work: Work<NodeProvisioner>,
   topologyId: string,

@@ -19,8 +19,8 @@ export interface NodeNeedingAddress {
 
 /**
  * Gives each node an address in a network, and puts the addresses into the files of those that do not run. A node keeps
- * the one that the others know, unless the network has another subnet now. The addresses of servers outside
- * the topology stay as they are. May be repeated.
+ * the one that the others know, unless the network has another subnet now. The addresses of servers outside the
+ * topology stay as they are. May be repeated.
  * @param reservedAddresses addresses of other stopped containers
  * @returns the addresses by port
  * @throws Failure, Cancelled

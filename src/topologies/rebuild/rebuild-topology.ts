@@ -194,7 +194,7 @@ function assertCreationFinished(
   );
 }
 
-/** Rewrites the completion mark, because the node that had it may have been deleted. */
+/** Rewrites the completion marker, because the node that had it may have been deleted. */
 async function restoreCompletionMarker(monitor: ServerAndContainerAccess, id: string): Promise<void> {
   const { state, nodes = [] } = monitor.store.get(id) ?? {};
   if (state === 'complete') return;

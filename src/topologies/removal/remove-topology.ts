@@ -33,7 +33,7 @@ export class PartialRemovalFailure extends Failure {
 /**
  * Removes a topology and everything that belongs to it: containers, volumes with their data, networks. Not cancellable;
  * after a failure, running it again continues where it stopped.
- * @throws PartlyRemoved, Failure
+ * @throws PartialRemovalFailure, Failure
  */
 export async function removeTopology(
   monitor: ServerAndContainerAccess,

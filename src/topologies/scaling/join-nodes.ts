@@ -39,8 +39,9 @@ import { FULL_SYNC_TIMEOUT_MS, joinCluster, readMinReplicasToWrite } from './joi
  * Joins running servers to a topology, checks all nodes together, and marks the new ones as complete. May be repeated
  * after an interruption.
  * @param spec the topology's spec after the addition
- * @param of the id of the master that a new replica follows. By default, that of the shard that it was created for
- * @param slotsFollow whether the caller checks the search indexes of a new shard itself
+ * @param masterId the id of the master that a new replica follows. By default, that of the shard that it was created
+ * for
+ * @param willReceiveSlots whether the caller checks the search indexes of a new shard itself
  * @returns remarks on how the new nodes still differ from their peers
  * @throws Failure, Cancelled
  */

@@ -58,7 +58,7 @@ import { type NodeRemovalPlan, planNodeRemoval, type RemovalStrategy } from './p
  * the topology still works, and running it again continues from the state that the servers report.
  * @param strategy one of the options that planNodeRemoval returns for the node
  * @returns remarks, such as on losses that the user has accepted
- * @throws LossRefused; Failure naming the node that did not respond as expected; Cancelled
+ * @throws LossNotAcceptedFailure; Failure naming the node that did not respond as expected; Cancelled
  */
 export async function removeNode(
   { monitor, operation }: Work,

@@ -25,9 +25,9 @@ const disablesBusProtection = (line: string): boolean =>
   lastDirectiveArgs(BUS_PROTECTION_DIRECTIVE, parseDirectives(line))?.[0]?.toLowerCase() === 'no';
 
 /**
- * Adds `ALLOW_PLAIN_BUS` to a data node's configuration if its server needs the line, and removes it if the server may
- * not know it. Patches of older releases that know the setting have it off anyway. A user's own `yes` is left for the
- * server to judge.
+ * Adds `DISABLE_BUS_PROTECTION_LINE` to a data node's configuration if its server needs the line, and removes it if the
+ * server may not know it. Patches of older releases that know the setting have it off anyway. A user's own `yes` is
+ * left for the server to judge.
  */
 export function withBusProtectedModeAdapted(conf: string, server: ServerVersion): string {
   const lines = conf.split('\n');
@@ -39,9 +39,9 @@ export function withBusProtectedModeAdapted(conf: string, server: ServerVersion)
 }
 
 /**
- * A shell command that does what {@link withBusProtectedModeAdapted} does, but on the machine where an export runs, because a tag
- * such as `redis:8` may mean another release there. A server that knows the setting has its name in its executable. The
- * command contains no single quotes.
+ * A shell command that does what {@link withBusProtectedModeAdapted} does, but on the machine where an export runs,
+ * because a tag such as `redis:8` may mean another release there. A server that knows the setting has its name in its
+ * executable. The command contains no single quotes.
  * @param executable and `file` are shell words
  */
 export const adaptBusProtectedModeCommand = (executable: string, file: string): string =>

@@ -38,7 +38,7 @@ export const trialContainerPurpose = (topologyId: string): string => `trial-${to
 
 /**
  * Starts a temporary server the way a node would be started, with copies of its files, while `use` runs.
- * @throws TrialRejected, Failure, Cancelled; nothing is left behind
+ * @throws TrialFilesRejectedFailure, Failure, Cancelled; nothing is left behind
  */
 export async function withTrialServer<T>(
   monitor: ServerAndContainerAccess,

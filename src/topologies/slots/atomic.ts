@@ -43,8 +43,8 @@ interface AtomicJob {
  * Makes the servers move whole slots, in batches that are checked one by one. Servers cannot pause a migration, so
  * pausing cancels it and continuing starts it again.
  * @returns the moves that the servers could not perform, to be continued key by key, after adding a remark with the
- *   reason
- * @throws Failure when a server does not respond or rejects writes; WritesAtRisk, KeysMissing
+ * reason
+ * @throws Failure when a server does not respond or rejects writes; WritesAtRiskFailure, KeysMissingFailure
  */
 export async function moveAtomically(
   migration: MigrationContext,

@@ -22,7 +22,7 @@ import {
 import { NON_KEY_DATA_LOSS_ADVICE, type NonKeyDataPlan } from './plans/plan-non-key-data';
 import { COMPACTION_RULE_LOSS_ADVICE, describeCompactionRuleLoss } from './time-series-rules';
 
-/** Checks that slots can move without a loss, and moves none. @throws LossRefused, Failure, Cancelled */
+/** Checks that slots can move without a loss, and moves none. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export async function checkSlotMoves(task: Task, moves: readonly SlotMove[]): Promise<void> {
   const { monitor, topology, operation } = task;
   await checkWithMigrationNodes(monitor, topology, async (nodes) => {
@@ -35,7 +35,7 @@ export async function checkSlotMoves(task: Task, moves: readonly SlotMove[]): Pr
   });
 }
 
-/** Checks that no function or search index is lost with nodes that have no slots to move. @throws LossRefused, Failure */
+/** Checks that no function or search index is lost with nodes that have no slots to move. @throws LossNotAcceptedFailure, Failure */
 export async function checkNonKeyDataPreserved(
   { monitor, topology, operation }: Task<RedisServerAccess>,
   removedNodes: readonly { readonly id: string }[],
@@ -48,7 +48,7 @@ export async function checkNonKeyDataPreserved(
 /**
  * Refuses the losses of moves that the user has not accepted, and then gives the targets the function libraries and
  * search indexes that they need.
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function prepareSlotMoves(
   migration: MigrationContext,
@@ -83,7 +83,7 @@ async function refuseLosses(
  * The method for a move. A target with min-replicas-to-write rejects writes as soon as a replica fails, so it gets its
  * keys one by one if an atomic migration would drop them then. The exception is a move that only works atomically.
  * @param requestedMethod by default, atomic if all nodes involved support it
- * @returns `isForced` if it is not the method that was requested or that the versions suggest
+ * @returns `isSafetyFallback` if it is not the method that was requested or that the versions suggest
  * @throws Failure
  */
 export async function chooseSafeMigrationMethod(

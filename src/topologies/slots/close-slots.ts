@@ -33,7 +33,7 @@ export class SlotTakeover {
     private readonly target: MigrationNode,
   ) {}
 
-  /** @throws Failure, LockLost */
+  /** @throws Failure, LockLostFailure */
   async run(slots: readonly number[], onWait: (node: MigrationNode) => void): Promise<void> {
     const { source, target } = this;
     const deadline = performance.now() + RECOVERY_TIMEOUT_MS;

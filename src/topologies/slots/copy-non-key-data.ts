@@ -65,7 +65,7 @@ export async function planNonKeyDataCopy(
 /**
  * Loads the libraries, and waits for the indexes that come without a migration.
  * @returns remarks, which include the losses
- * @throws LossRefused before any change; Failure, Cancelled, and connection errors
+ * @throws LossNotAcceptedFailure before any change; Failure, Cancelled, and connection errors
  */
 export async function copyNonKeyData(
   nodes: NodeLookup,
@@ -96,7 +96,7 @@ export async function copyNonKeyData(
 /**
  * Copies the libraries that a client has loaded since a migration began. A source that loses its last slot may become a
  * replica, and then drops its own libraries.
- * @throws LossRefused, Failure, Cancelled, and connection errors
+ * @throws LossNotAcceptedFailure, Failure, Cancelled, and connection errors
  */
 export async function copyNewlyLoadedLibraries(
   { nodes, counter, operation }: MigrationContext,
@@ -144,7 +144,7 @@ export async function waitForSearchIndexes(
  * `removedNodes` are ignored.
  * @param mode `check` only refuses losses
  * @returns remarks
- * @throws LossRefused, Failure, Cancelled, and connection errors
+ * @throws LossNotAcceptedFailure, Failure, Cancelled, and connection errors
  */
 export async function preserveNonKeyData(
   monitor: RedisServerAccess,

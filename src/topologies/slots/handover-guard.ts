@@ -95,7 +95,7 @@ export class SlotHandoverGuard {
       this.#ignoredJobNames.add(name);
   }
 
-  /** Call it often. It returns once no handover is stalled. @throws WritesAtRisk, Failure */
+  /** Must be called often. Returns once no handover is stalled. @throws WritesAtRiskFailure, Failure */
   async check(): Promise<void> {
     const now = performance.now();
     const stalledJobs = (await this.#readWatchedJobs()).filter(({ name, isHandingOver }) => {
@@ -108,7 +108,7 @@ export class SlotHandoverGuard {
   /**
    * Pauses writes, and keeps them paused until the handovers that had begun are decided.
    * @param interruptJobs may cancel jobs; returns the source's jobs from just before that
-   * @throws WritesAtRisk, Failure
+   * @throws WritesAtRiskFailure, Failure
    */
   async interruptWithWritesPaused(
     interruptJobs: () => Promise<readonly AtomicMigrationJob[]>,
@@ -131,7 +131,7 @@ export class SlotHandoverGuard {
     }
   }
 
-  /** @throws WritesAtRisk if the source has resumed writes too soon */
+  /** @throws WritesAtRiskFailure if the source has resumed writes too soon */
   async #readWatchedJobs(): Promise<AtomicMigrationJob[]> {
     // A source that does not respond accepts no writes either.
     const allJobs = (await ignoreNoReply(listMigrationJobs(this.#source.controlConnection, 'EXPORT'))) ?? [];
@@ -307,7 +307,7 @@ export class PauseRefusedFailure extends Failure {}
 /**
  * Calls `run` while a master holds back the writes of its clients.
  * @param run gets a function that says whether the pause has lasted without a gap
- * @throws PauseRefused; Failure if the master does not respond; whatever `run` throws
+ * @throws PauseRefusedFailure; Failure if the master does not respond; whatever `run` throws
  */
 export async function withWritesPaused<T>(
   node: PausedNode,
@@ -330,7 +330,7 @@ export async function withWritesPaused<T>(
       : wrapServerError(what, error);
   });
   pauseRefCounts.set(node, (pauseRefCounts.get(node) ?? 0) + 1);
-  // A renewal that fails shows in `isUnbroken`.
+  // A renewal that fails shows in `isPauseUnbroken`.
   const renewalTimer = setInterval(() => void Promise.allSettled([pause()]), RENEW_INTERVAL_MS);
   try {
     return await run(isPauseUnbroken);

@@ -70,7 +70,7 @@ export class MovedKeyVerifier {
     return new Map(await settleAll(nodes.map(readNode)));
   }
 
-  /** Counts the keys of slots that have just changed their owner. @throws KeysMissing, Failure */
+  /** Counts the keys of slots that have just changed their owner. @throws KeysMissingFailure, Failure */
   async confirm(expected: ExpectedKeyCounts): Promise<void> {
     const { target, slots, since, countsBeforeTakeover } = expected;
     const actualCounts = await countNodeKeysInSlots(target, slots);
@@ -112,7 +112,7 @@ export class MovedKeyVerifier {
     );
   }
 
-  /** Counts all keys that have arrived once more. @throws KeysMissing, Failure */
+  /** Counts all keys that have arrived once more. @throws KeysMissingFailure, Failure */
   async verifyAll(): Promise<void> {
     for (const [target, firstCounters] of this.#firstCounters) {
       const arrivals = [...this.#arrivedBySlot].filter(([, one]) => one.target === target && one.keys > 0);

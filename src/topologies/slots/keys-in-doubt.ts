@@ -40,13 +40,14 @@ export class UnconfirmedKeys {
   }
 
   /**
-   * Makes sure that a target has none of a slot's keys in doubt and will not receive them late, as if they had never
+   * Makes sure that a target has none of a slot's unconfirmed keys and will not receive them late, as if they had never
    * been sent. Values that a client has since written to the target are left alone. Must run before anything else
    * happens to the slot.
    *
    * Calls at the same time share one run: a second one might delete keys that the first caller has sent again by then,
    * when the target has the only copy.
-   * @throws NoRoute, NoReply while the target does not respond: the keys stay in doubt; ServerError, LockLost, Failure
+   * @throws NoRoute, NoReply while the target does not respond: the keys stay unconfirmed; ServerError, LockLostFailure,
+   * Failure
    */
   async retractFromTarget(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {
     const entryKey = entryKeyOf(slot, target);

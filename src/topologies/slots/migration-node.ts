@@ -57,7 +57,7 @@ export interface MigrationNode {
   readonly controlConnection: NodeConnection;
   /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
   readonly localConnection: NodeConnection | undefined;
-  /** Awaited before the state of a slot is changed on it. @throws LockLost, Failure */
+  /** Awaited before the state of a slot is changed on it. @throws LockLostFailure, Failure */
   readonly proveLock: () => Promise<void>;
 }
 
@@ -169,7 +169,7 @@ const MAX_SETSLOT_ATTEMPTS = 5;
 
 const SETSLOT_RETRY_DELAY_MS = 300;
 
-/** The state to set for a slot; `peer` is a cluster node id. */
+/** The state to set for a slot; `peerId` is a cluster node id. */
 export type SlotState =
   | { readonly state: 'importing' | 'migrating' | 'node'; readonly peerId: string }
   | { readonly state: 'stable' };
@@ -177,7 +177,7 @@ export type SlotState =
 /**
  * Sets the state of slots on a node. Where that waits for replicas, several connections do it in parallel.
  * @param onWait called when replicas do not follow in time and it is tried again
- * @throws Failure with the node and the slot it rejected; LockLost
+ * @throws Failure with the node and the slot it rejected; LockLostFailure
  */
 export async function setSlotStates(
   node: MigrationNode,

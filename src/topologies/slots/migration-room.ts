@@ -42,7 +42,7 @@ export class MigrationMemoryGuard {
 
   /**
    * @param otherLosses named in a refusal too, because accepting it would cover them
-   * @throws LossRefused with the numbers; Failure, Cancelled, and connection errors
+   * @throws LossNotAcceptedFailure with the numbers; Failure, Cancelled, and connection errors
    */
   async assertEnoughMemoryFor(
     moves: readonly SlotMoveWithKeyCounts[],
@@ -86,7 +86,8 @@ export class MigrationMemoryGuard {
 
   /**
    * The losses that memory limits have caused since {@link assertEnoughMemoryFor}.
-   * @returns `unexpected` if a target is full, or evicted keys and is no cache, and the user had not accepted that
+   * @returns `hasUnacceptedLoss` if a target is full, or evicted keys and is no cache, and the user had not accepted
+   * that
    * @throws NoRoute, NoReply, ServerError
    */
   async readMemoryLosses(): Promise<{ reports: Text[]; hasUnacceptedLoss: boolean }> {

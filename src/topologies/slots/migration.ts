@@ -176,7 +176,7 @@ export function proposeReshard(
 
 /**
  * Like {@link proposeReshard}, for moves that the user has chosen.
- * @param options `shownRanges`: how many ranges of slots a line names
+ * @param options `maxRangesPerLine`: how many ranges of slots a line names
  */
 export function proposeSlotMoves(
   app: Application,

@@ -74,7 +74,7 @@ export async function moveSlots(
   return { ...result, moves: getCompletedMoves(), remarks: [...result.remarks, ...searchProblems] };
 }
 
-/** @returns the moves that are left to be made key by key. @throws LossRefused, Failure, Cancelled */
+/** @returns the moves that are left to be made key by key. @throws LossNotAcceptedFailure, Failure, Cancelled */
 async function moveAtomicallyWithIndexes(
   migration: MigrationContext,
   moves: readonly SlotMoveWithKeyCounts[],

@@ -15,7 +15,7 @@ import { saveRdbWithoutWritePause } from './stopping-server';
 
 /**
  * Refuses what no precaution can make safe, before the first of several servers is stopped.
- * @throws LossRefused, Failure
+ * @throws LossNotAcceptedFailure, Failure
  */
 export async function assertStoppable(work: Work, servers: readonly NodeInTopology[]): Promise<void> {
   const { monitor, operation } = work;

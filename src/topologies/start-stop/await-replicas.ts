@@ -30,7 +30,10 @@ export interface ReplicaRejoinWaiter {
   afterRestarts(): Promise<void>;
 }
 
-/** A replica that has no link already is not waited for: a restart may be meant to cure that. @throws Failure */
+/**
+ * A replica that has no link already is not waited for, because the restart may be meant to fix that.
+ * @throws Failure
+ */
 export async function createReplicaRejoinWaiter(
   work: Work,
   nodeIds: readonly string[],

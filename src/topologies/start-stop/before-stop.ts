@@ -133,7 +133,7 @@ function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text
 
 /**
  * @param lossAcceptedNodeIds ids of the nodes whose keys the user has agreed to lose
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function prepareNodesForStop(
   { monitor, topology, operation }: Task,
@@ -183,7 +183,7 @@ async function holdReplicasFromElection(
 /**
  * If only a node's memory has the data, this waits until another node has copied it, and fails a master over.
  * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link findLossesOfRestart})
- * @throws LossRefused, Failure, Cancelled; the node must not be restarted then
+ * @throws LossNotAcceptedFailure, Failure, Cancelled; the node must not be restarted then
  */
 export async function prepareNodeForRestart(
   work: Work,
@@ -262,7 +262,7 @@ async function failOverBeforeRestart(
 /**
  * Runs before masters stop. One with open slots could only be replaced by a replica that loses track of their keys, so
  * the move of these slots is finished first. If that fails, take-down.ts holds its replicas back instead.
- * @throws LockLost, Cancelled
+ * @throws LockLostFailure, Cancelled
  */
 export async function finishOpenSlotsBeforeStop(
   task: Task,

@@ -14,10 +14,10 @@ import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-starter';
 type StartContainers = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
 
 /**
- * The counterpart of take-down.ts, and the one way in which nodes that are stopped, paused or cut off become reachable
- * again. It follows the steps of topologies/start-stop/newest-copy, and lets no client write to a node before that node
- * has its role.
- * @throws LossRefused, Failure, Cancelled
+ * The counterpart of take-down.ts. All nodes that are stopped, paused or cut off become reachable again through this
+ * function. It follows the steps of the shard planners, and lets no client write to a node before that node has its
+ * role.
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export function startNodesSafely(
   work: Work,
@@ -60,8 +60,8 @@ async function someInOrder<T>(items: readonly T[], test: (item: T) => Promise<bo
 }
 
 /**
- * Without the lock, each starter must have answered `needsLock` with false, which plans it.
- * @throws LossRefused, Failure, Cancelled
+ * Without the lock, each starter must have answered `requiresLock` with false, which plans it.
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 async function runStarters(
   { monitor, operation }: Work<TopologyReader>,

@@ -35,7 +35,7 @@ export class DataNotLoadedFailure extends Failure {}
  * Checks that a master that has been started again, or the replica that has replaced it, has all the data from before
  * the stop.
  * @returns a remark if it was replaced, or if that could not be checked
- * @throws DataNotLoaded, Failure, Cancelled
+ * @throws DataNotLoadedFailure, Failure, Cancelled
  */
 export async function verifyDataAfterRestart(
   task: Task<RedisServerAccess>,

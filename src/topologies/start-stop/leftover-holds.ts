@@ -15,7 +15,7 @@ import { resumePausedSentinels } from './misled-sentinels';
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.
  * @param wakingNodeIds the nodes that are about to be woken. If given, only a pause of one of those is ended
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function resumeLeftoverSentinelPauses(
   app: Application,

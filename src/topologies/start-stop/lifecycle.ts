@@ -191,7 +191,7 @@ const nodesWithoutNetwork = ({ missing, nodes }: TopologySnapshot): NodeSnapshot
 /**
  * Creates what was removed from a topology. Nodes that run without their network are stopped first.
  * @param suggestedImage for a topology of which nothing records the image
- * @throws Failure, LossRefused, Cancelled
+ * @throws Failure, LossNotAcceptedFailure, Cancelled
  */
 export async function stopAndRebuild(task: Task<NodeProvisioner>, suggestedImage?: string): Promise<void> {
   const { monitor, topology, operation } = task;
@@ -252,7 +252,7 @@ const FAILOVER_TIMEOUT_MS = 60_000;
 /**
  * Stops the nodes' containers; their servers may save first. A master is replaced only by a replica that has all of its
  * data, which is why the sentinels stop first and the replicas last.
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function stopNodes(
   monitor: ServerAndContainerAccess,
@@ -468,7 +468,7 @@ const findNodeInContainer = (
 ): NodeInTopology | undefined =>
   nodeIds.map((id) => store.findNode(id)).find((one) => one?.node.container?.id === containerId);
 
-/** A master that was replaced meanwhile comes back as a replica. @throws LossRefused, Failure, Cancelled */
+/** A master that was replaced meanwhile comes back as a replica. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export function unpauseNodes(
   monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
@@ -502,7 +502,7 @@ export function unpauseNodes(
 /**
  * Brings back a node that is cut off from its network.
  * @param connect connects its container, unless an interrupted start has taken its networks
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export function reconnectNode(
   monitor: ServerAndContainerAccess,

@@ -349,7 +349,7 @@ export class MasterStopGuard {
   }
 }
 
-/** How one way of taking a server down differs from the others. Nodes are given by id. */
+/** The options that differ between a stop, a restart and a replacement of a server. Nodes are given by id. */
 export interface ServerStopPolicy {
   /**
    * Whether the server is started again at once, so that the sentinels wait for it. Otherwise they are meant to replace

@@ -60,7 +60,8 @@ const sentinelsNotReportingMaster = (master: NodeSnapshot, topology: TopologySna
  * Freezes the sentinels that are not known to name `master` while the old master starts and is demoted.
  *
  * The pause must not end by itself: if this process died before the demotion, the sentinels would wake up to the very
- * master that they are kept from. So it is recorded first, and {@link resumePausedSentinels} ends it in a later operation.
+ * master that they are kept from. So it is recorded first, and {@link resumePausedSentinels} ends it in a later
+ * operation.
  * @throws Failure; what `start` throws
  */
 export async function withOutdatedSentinelsPaused(
@@ -136,7 +137,7 @@ async function findRestartedMasters(
   return restartedNodes;
 }
 
-/** @returns a remark if some sentinels still name another master @throws Cancelled, LockLost */
+/** @returns a remark if some sentinels still name another master @throws Cancelled, LockLostFailure */
 export async function informSentinelsOfMaster(task: Task, master: NodeSnapshot): Promise<Text | undefined> {
   const { monitor, operation } = task;
   const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
@@ -174,7 +175,7 @@ export async function informSentinelsOfMaster(task: Task, master: NodeSnapshot):
  * unpauses the sentinels. If it is unclear which master has the newer data, they stay paused, with a remark. The caller
  * has the topology's lock.
  * @param wakingNodeIds the nodes that the user is about to wake. For those, staying paused is a refusal instead
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function resumePausedSentinels(
   monitor: ServerAndContainerAccess,
@@ -259,7 +260,7 @@ async function mayDemote(
 }
 
 /**
- * The rival masters may have accepted writes since they started, so they are backed up.
+ * The competing masters may have accepted writes since they started, so they are backed up.
  * @returns a remark about each backup
  */
 async function demoteCompetingMasters(

@@ -71,7 +71,10 @@ export async function planShardStarts(
   return settleAll(plans);
 }
 
-/** Like {@link planShardStarts}, but waits for what the plan depends on, and refuses a loss. @throws LossRefused, Failure, Cancelled */
+/**
+ * Like {@link planShardStarts}, but waits for what the plan depends on, and refuses a loss.
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
+ */
 export async function planShardStartsWithoutLoss(
   task: Task,
   nodeIds: readonly string[],

@@ -26,7 +26,7 @@ import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
 /**
  * Promotes a node that has more data than the stopped master.
  * @returns the new master, which is another node if that was elected meanwhile
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function promoteBeforeStart(
   task: Task,
@@ -93,7 +93,7 @@ function isListedWithoutSlots(master: NodeSnapshot, { nodes }: TopologySnapshot)
 /**
  * Gives a master its role back once it has copied the data.
  * @returns a remark on the outcome
- * @throws Cancelled, LockLost
+ * @throws Cancelled, LockLostFailure
  */
 export async function failBackToOriginalMaster(
   task: Task,

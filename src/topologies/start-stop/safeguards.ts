@@ -28,7 +28,7 @@ import type { WriteBlocks } from '../write-pause/write-blocks';
 
 /**
  * @param writeBlocks receives the nodes that accept writes, and must be kept until they have stopped or copied another node
- * @throws LossRefused if a backup fails; Failure, Cancelled
+ * @throws LossNotAcceptedFailure if a backup fails; Failure, Cancelled
  */
 export async function runBackupSteps(
   analyzer: ShardAnalyzer,

@@ -26,14 +26,14 @@ const MASTER_START_DURATION_MS = 5000;
 /** How long sentinels take to agree that a master is down, and to begin an election. */
 const SENTINEL_AGREEMENT_DURATION_MS = 2500;
 
-/** Sees to it that a master returns either as the one that the sentinels wait for, or after they have replaced it. */
+/** Makes sure that a master returns either while the sentinels still wait for it, or after they have replaced it. */
 export class SentinelFailoverGuard {
   /** The replicas that were held back, because the sentinels could not be told to wait. */
   heldReplicaIds: readonly string[] = [];
   hasHolds = false;
-  /** Whether any node comes back beside live sentinels, or is one that wakes up. */
+  /** Whether some nodes are to be started or unpaused while sentinels are running. */
   readonly isWatched: boolean;
-  /** The data nodes that come back beside live sentinels. */
+  /** The data nodes that come back while sentinels are running. */
   readonly #startingNodes: readonly NodeSnapshot[];
 
   /** @param nodeIds the nodes that start; none if the sentinels are to be left alone */
@@ -47,7 +47,7 @@ export class SentinelFailoverGuard {
     );
   }
 
-  /** Those of these nodes that are data nodes, and come back beside live sentinels. */
+  /** Returns the given nodes that are data nodes, and come back while sentinels are running. */
   startingDataNodesAmong(nodeIds: readonly string[]): NodeSnapshot[] {
     return this.#startingNodes.filter(({ id }) => nodeIds.includes(id));
   }

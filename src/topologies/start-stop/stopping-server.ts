@@ -36,8 +36,8 @@ export class StoppingServer {
   #hasLapsed = false;
 
   /**
-   * @param savesBeforeStop whether it will be told to save, after which no write may follow. Otherwise the pause is short, so that
-   *   it ends soon if this process dies
+   * @param savesBeforeStop whether it will be told to save, after which no write may follow. Otherwise the pause is
+   * short, so that it ends soon if this process dies
    */
   constructor(
     private readonly monitor: ServerAndContainerAccess,
@@ -49,7 +49,7 @@ export class StoppingServer {
     this.#pauseDurationMs = savesBeforeStop ? STOP_WRITE_PAUSE_DURATION_MS : WRITE_PAUSE_DURATION_MS;
   }
 
-  /** Whether no write can have been accepted since the last {@link info}. */
+  /** Whether no write can have been accepted since the last {@link readInfo}. */
   get areWritesPaused(): boolean {
     return this.#pause !== undefined && !this.#hasLapsed && performance.now() < this.#pausedUntil;
   }

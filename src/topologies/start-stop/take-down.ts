@@ -28,7 +28,7 @@ const MASTER_ACCEPTED_TIMEOUT_MS = 40_000;
 const STUCK_STOP_TIMEOUT_MS = 30_000;
 
 /**
- * The one way to take the servers of a container down on purpose: for stop, restart, apply, repair and rebuild. For each
+ * Takes the servers of a container down on purpose. Stop, restart, apply, repair and rebuild all use it. For each
  * master that responds:
  *
  * 1. If it comes back, the sentinels are told to wait for it.
@@ -41,7 +41,7 @@ const STUCK_STOP_TIMEOUT_MS = 30_000;
  * @param nodes the servers in the container, as they replied a moment ago
  * @param remarks gets what the result has to mention, also after a failure
  * @returns whether a replica stays held back until another one has taken over
- * @throws LossRefused, DataNotLoaded, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, DataNotLoadedFailure, Failure, Cancelled
  */
 export async function takeServersDown(
   work: Work,

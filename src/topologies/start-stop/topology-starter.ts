@@ -158,14 +158,14 @@ export class TopologyStarter implements Task {
     return replicasOfPausedOrCutOffMasters(await this.monitor.query(this.topology.id), this.nodeIds);
   }
 
-  /** Changes no other node than those that come back. If no lock is needed, the start is planned afterwards. @throws LossRefused, Failure, Cancelled */
+  /** Changes no other node than those that come back. If no lock is needed, the start is planned afterwards. @throws LossNotAcceptedFailure, Failure, Cancelled */
   async requiresLock(): Promise<boolean> {
     if (this.#hasHolds && !this.#isUnpauseOnly) return true;
     await this.plan();
     return this.#steps.some(({ kind }) => !STEPS_WITHOUT_LOCK.includes(kind));
   }
 
-  /** @throws LossRefused, Failure, Cancelled */
+  /** @throws LossNotAcceptedFailure, Failure, Cancelled */
   async plan(): Promise<void> {
     const { monitor, operation, options } = this;
     await this.#sentinelGuard.preventOrAwaitFailover();
@@ -198,7 +198,7 @@ export class TopologyStarter implements Task {
           );
   }
 
-  /** Runs before any node starts. @throws LossRefused, Failure, Cancelled */
+  /** Runs before any node starts. @throws LossNotAcceptedFailure, Failure, Cancelled */
   async prepare(): Promise<void> {
     const { monitor, operation } = this;
     await this.#clientGate.prepare();
@@ -263,7 +263,7 @@ export class TopologyStarter implements Task {
     this.#afterStartActions.push([nodeId, async () => void (await action())]);
   }
 
-  /** Runs when only the masters that come first have started. @throws LossRefused, Failure, Cancelled */
+  /** Runs when only the masters that come first have started. @throws LossNotAcceptedFailure, Failure, Cancelled */
   async assignRoles(): Promise<void> {
     const { monitor, operation } = this;
     const { manual } = this.topology;

@@ -43,7 +43,7 @@ export interface PausedNodeTask extends Task, NodeInTopology {
 /**
  * Finds the masters among these nodes that were replaced, and refuses to wake a replica that may have the last copy of the
  * data. It changes nothing.
- * @throws LossRefused, Failure
+ * @throws LossNotAcceptedFailure, Failure
  */
 export async function findMastersReplacedWhilePaused(
   task: Task,
@@ -86,7 +86,7 @@ export function wasMasterBeforePause(
 
 /**
  * If its master has restarted empty, for example, a replica copies that within moments of waking up.
- * @throws LossRefused, Failure
+ * @throws LossNotAcceptedFailure, Failure
  */
 async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
   const { monitor, topology, operation, node, master, inspection } = pausedNode;
@@ -122,7 +122,7 @@ async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
  * Ends a replaced master, so that it can be started as a replica. Awake, it would first acknowledge the writes that have
  * waited in its sockets, and discard them later. Its files have its data afterwards.
  * @returns no remark if it has to be unpaused after all, which the user has then accepted
- * @throws LossRefused, Failure, Cancelled
+ * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Remark[]> {
   const { monitor, operation, node, master, inspection } = pausedNode;

@@ -39,7 +39,7 @@ export async function assertNoRestoreRunning(router: KeyRouter): Promise<void> {
 /**
  * Stops the sample traffic of any window, so that a restore does not blame differences on other clients. A sender that
  * does not react is no reason to fail, because its writes change no data.
- * @param connection to the master that has `SENDER_KEY`
+ * @param connection to the master that has `TRAFFIC_SENDER_ID_KEY`
  * @throws NoRoute, NoReply, Cancelled
  */
 export async function stopTrafficForRestore(

@@ -191,7 +191,8 @@ class WriteBlock {
       if (this.#pausedUntil !== undefined && !this.#endPromise) await this.#pause();
     } catch (error) {
       if (error instanceof LockLostFailure) return void this.end();
-      // A node that does not reply may have been stopped on purpose. Otherwise, the pause lapses, which `confirm` reports.
+      // A node that does not reply may have been stopped on purpose. Otherwise, the pause lapses, which
+      // `assertNoBlockLapsed` reports.
       debugOnError(monitor.log, `keeping writes from ${this.node.name}`)(error);
     }
     if (!this.#endPromise) this.#scheduleRenewal();
@@ -206,7 +207,9 @@ class WriteBlock {
     return !acceptsWrites(info) || hasSynchronized;
   }
 
-  /** Never throws: a pause expires by itself, and a refusal stays noted. */
+  /**
+   * Never throws: a pause expires by itself, and settings that refuse writes stay recorded so that they can be undone.
+   */
   end({ hasStopped = false } = {}): Promise<void> {
     this.#mayHaveAcceptedWrites = this.hasLapsed;
     this.#endPromise ??= this.#release(hasStopped);

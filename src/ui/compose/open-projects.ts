@@ -15,8 +15,8 @@ export class OpenComposeProjects implements Disposable {
   readonly #disposables: Disposable;
 
   /**
-   * @param onChange is called when {@link current} may give another result, with whether more changes are likely to
-   * follow
+   * @param onChange is called when {@link getCurrentProjects} may give another result, with whether more changes are
+   * likely to follow
    */
   constructor(
     private readonly log: Log,

@@ -25,12 +25,12 @@ import { changedLineNear, stripBomAndCrlf } from './text-changes';
 
 const PATCHED_FILE_SCHEME = 'redis-topology-patch';
 
-/** A problem that a patch cures. */
+/** A problem that a patch fixes. */
 export interface PatchReason {
   readonly rule: string;
   readonly what: Text;
   readonly place: FilePosition | undefined;
-  /** A description of each edit that cures the problem. */
+  /** A description of each edit that fixes the problem. */
   readonly cure: readonly Text[];
 }
 

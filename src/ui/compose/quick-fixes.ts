@@ -30,7 +30,7 @@ export const FIX_ALL_KIND = CodeActionKind.SourceFixAll.append('redisTopologyLab
 /** The edit that a code action has offered, with the files as it would leave them. */
 export type OfferedEdit = { readonly files: readonly PatchedFile[] } & (
   | { readonly kind: 'all' }
-  /** `saving`: the {@link fileKey} of the file whose saving has asked for it. */
+  /** `savingFileKey` is the {@link fileKey} of the file whose saving has requested the edit. */
   | { readonly kind: 'safe'; readonly saving?: string | undefined }
   | { readonly kind: 'patch'; readonly topologyId: string; readonly diff: string }
   | { readonly kind: 'one' | 'accept'; readonly problemId: string }
@@ -150,7 +150,7 @@ function singleFixActions(
   const { project } = checks;
   if (!problem.mayBeFixed) return [];
   const fix = findAllowedFix(checks, problem);
-  // Only the attempt shows that no edit is possible, so the problem's message does not have the cure.
+  // Only the attempt shows that no edit is possible, so the problem's message does not say how to fix it by hand.
   if (!fix) {
     const title = whyFixIsWithheld(checks, problem)
       ? t('Show why {0} is not fixed automatically', problem.rule)

@@ -43,7 +43,7 @@ type EngineIndependentContext = Omit<
   'monitor' | 'activity' | 'diagnostics' | 'forEngineHosting'
 >;
 
-/** Creates the context for one engine; its `at` leads to the other engines. */
+/** Creates the context for one engine. Its `forEngineOf` returns the contexts of the other engines. */
 export function createCommandContext(
   session: EngineSession,
   shared: EngineIndependentContext,

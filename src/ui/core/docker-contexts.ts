@@ -103,7 +103,9 @@ export async function engineEndpoint(engineSetting: string | undefined): Promise
   return endpoint;
 }
 
-/** As {@link engineEndpoint}, for connecting to it: the built-in engine is started if it is not running. */
+/**
+ * As {@link resolveEngineEndpoint}, for connecting to the engine: the built-in engine is started if it is not running.
+ */
 export async function resolveEndpointAndStartBuiltIn(
   engineSetting: string | undefined,
 ): Promise<EngineEndpoint> {

@@ -170,7 +170,11 @@ async function runDrillWithTestClients(
   return (await runWithProgressAndLossPrompt(context, t('Failure drill on {0}', node.name), proposal.run)).at;
 }
 
-/** Copies a report as Markdown. @param drillTime when the drill's fault or the event began, which identifies it. @throws Failure */
+/**
+ * Copies a report as Markdown.
+ * @param drillTime when the drill's fault or the event began, which identifies the report.
+ * @throws Failure
+ */
 export async function copyDrillReport(
   context: CommandContext,
   topologyId: string,

@@ -15,7 +15,7 @@ export const validateRequestUrl = (input: string): ReturnType<typeof validationE
 
 interface UrlPromptOptions {
   readonly title: string;
-  /** What to call the program. */
+  /** The name under which the program is shown. */
   readonly command: string;
   readonly printedUrl: Promise<URL>;
   /** A URL that did not work in the previous attempt. */

@@ -52,8 +52,8 @@ export class ProgramTerminal implements Pseudoterminal {
     this.#terminal = terminal;
     terminal.show(true);
     this.#print(`> ${stripControlChars(line)}\n\n`);
-    // The first makes an Electron program, such as this editor, behave like Node.js. Python holds back output to a pipe,
-    // and on Windows, it and Java write in the system's code page.
+    // ELECTRON_RUN_AS_NODE makes an Electron program, such as this editor, behave like Node.js. Python holds back
+    // output to a pipe, and on Windows, Python and Java write in the system's code page.
     const { ELECTRON_RUN_AS_NODE: _, ...inheritedEnv } = await withPythonEnvironment(process.env, folder);
     const JAVA_TOOL_OPTIONS = `${inheritedEnv.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_UTF8_OPTIONS}`.trim();
     const [program, ...args] = commandArgs ?? [line];

@@ -61,7 +61,7 @@ export const changeVersionCommand: CommandHandler = async (baseContext, args) =>
 
 /**
  * Shows the plan for a change, and carries it out if the user agrees. Offers a copy for what cannot change in place.
- * @param fileUriHash identifies the topology file that asks for it
+ * @param fileUriHash identifies the topology file that requests the change
  * @throws Failure, Cancelled
  */
 export async function confirmAndApplyChange(

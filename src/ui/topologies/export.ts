@@ -19,7 +19,7 @@ import { copyDiagnosisCommand } from '../diagnosis/repair';
 import { saveTopologyReportCommand } from '../diagnosis/report';
 import { saveAsFileCommand } from './topology-file-commands';
 
-/** Exports a topology as files that recreate it without this extension. The second argument may name their form. */
+/** Exports a topology as files that recreate it without this extension. The second argument may name their format. */
 export const exportTopologyCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to export');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');

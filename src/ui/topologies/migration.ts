@@ -134,7 +134,7 @@ export async function startSlotMoves(
       run,
     );
   };
-  // Not awaited: `runCommand` reports every failure to the user and never throws.
+  // Not awaited: `runCommandReportingErrors` reports every failure to the user and never throws.
   void runCommandReportingErrors(context, 'redisTopologyLab.reshard', [topologyId], () =>
     runResumableSlotWork(context, topologyId, attemptMoves),
   );
@@ -186,7 +186,7 @@ async function runMigrationWithProgress(
 
 /**
  * Runs work that moves slots. If it breaks off, Try Again closes the slots that it left open and goes on to its goal.
- * @param work plans from the cluster as it is now
+ * @param work plans from the cluster's current state
  * @param rewordFailure says what is left to do, given what failed
  * @throws Failure, Cancelled
  */
@@ -204,7 +204,8 @@ export function runResumableSlotWork(
       if (!(error instanceof Failure)) throw error;
       const { what, next, cause } = error;
       const otherRemedies = error.remedies.filter((remedy) => remedy !== 'finishMigration');
-      // A refusal passes when its cause does. A failure with only other remedies, such as a loss, needs those first.
+      // A refusal ends when its cause does, so it can be retried. A failure that has other remedies, such as a loss,
+      // needs those first.
       const remedies = otherRemedies.length > 0 ? otherRemedies : (['retry'] as const);
       const failureDetails = {
         ...error,

@@ -89,7 +89,6 @@ export class RedisCliTerminal implements Pseudoterminal {
   }
 }
 
-/** By node id. */
 const terminalsByNodeId = new Map<string, { readonly terminal: Terminal; readonly pty: RedisCliTerminal }>();
 
 /** Shows a node's terminal. A new one is opened only if the node has none in which redis-cli still runs. */

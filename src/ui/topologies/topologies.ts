@@ -24,7 +24,7 @@ import { runCreationWizard, type WizardCorrection } from './wizard/wizard';
 export const createTopologyCommand: CommandHandler = async (baseContext) =>
   createTopologyOnEngineCommand(await chooseEngine(baseContext, []), []);
 
-/** Does the same on the engine on whose row it was invoked. */
+/** Runs the wizard and creates the topology on the engine on whose row the command was invoked. */
 export const createTopologyOnEngineCommand: CommandHandler = async (context) => {
   await context.monitor.connect();
   await askAndCreate(context);
@@ -99,7 +99,9 @@ export const refreshAllEnginesCommand: CommandHandler = ({ log, sessions }) =>
     ]);
   });
 
-/** Does the same for the engine on whose row it was invoked. */
+/**
+ * Lists and queries everything again on the engine on whose row the command was invoked, or reconnects to that engine.
+ */
 export const refreshEngineCommand: CommandHandler = ({ monitor, log }) =>
   withViewProgress(log, () => refreshOrReconnect(monitor));
 

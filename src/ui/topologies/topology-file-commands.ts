@@ -55,7 +55,7 @@ import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { confirmAndApplyChange } from './apply';
 
-/** A topology file: its spec, and the mark that its topologies carry in their labels. */
+/** A topology file: its spec, and the hash of its URI, which its topologies carry in their labels. */
 interface TopologyFile extends ParsedTopologyFile {
   readonly uri: Uri;
   readonly mark: string;

@@ -1,4 +1,4 @@
-/** Commands about nodes, in which the name of a node may stand in place of its topology. */
+/** The operands of a command about nodes, in which the name of a node may stand in place of its topology. */
 import type { Command } from 'commander';
 import { isRoleName } from '../../../core/model/node-names';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
@@ -11,7 +11,6 @@ import { type CliInvocation, type CommandRunOptions, runCliCommand } from '../..
 import { chooseNodeForExample, toUsageErrorIfNodeUnresolved } from './wrong-nodes';
 
 interface NodeOperands {
-  /** The first operand: the name of a topology, or of a node. */
   readonly name: string | undefined;
   readonly nodes: readonly string[];
 }

@@ -36,7 +36,7 @@ export function specWithDefaults(fields: TopologyFields, defaultName: string, en
   return specFromFields({ ...defaultClientFields(shape, engine), ...otherFields, shape }, defaultName);
 }
 
-/** A name for a topology that nobody has to know. */
+/** A generated name, for a topology that the user never has to refer to. */
 export const randomTopologyName = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
 export const isRandomTopologyName = (name: string): boolean => /^(?:run|reuse|test)-[\da-f]{8}$/.test(name);

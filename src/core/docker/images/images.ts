@@ -39,7 +39,7 @@ export function listRegistryMirrors(engine: Engine): Promise<string[]> {
   });
 }
 
-/** Reads how the image runs. @throws Failure (isNotFound if the engine does not have it), Cancelled. */
+/** Reads how the image runs. @throws Failure (isNotFoundError if the engine does not have it), Cancelled. */
 export function inspectImage(engine: Engine, ref: string, signal?: AbortSignal): Promise<ImageFacts> {
   const what = text('Image {0} could not be inspected', ref);
   const send = async (): Promise<ImageFacts> => {

@@ -29,7 +29,7 @@ export class ContainerStartReader {
   readonly container: ContainerDefinition;
   readonly #requests = new Map<string, Promise<string | undefined>>();
   readonly #texts = new Map<string, string | undefined>();
-  /** The first file that `readStart` asked for and that has not been fetched yet. */
+  /** The first file that `analyzeContainerStart` asked for and that has not been fetched yet. */
   #missingPath: string | undefined;
 
   constructor(

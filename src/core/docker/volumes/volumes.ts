@@ -118,7 +118,6 @@ function listVolumes(
 interface UnfinishedBackup {
   readonly id: string;
   readonly name: string;
-  /** The name of the backed-up topology. */
   readonly topology: string;
 }
 

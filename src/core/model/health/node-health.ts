@@ -231,7 +231,10 @@ export function isBeingDemotedBySentinels(node: NodeSnapshot, snapshot: Topology
 /** For this long after its start, the sentinels may still consider a node down. */
 const START_GRACE_SECONDS = 5;
 
-/** Whether the sentinels can also reach a node that {@link isBeingDemotedBySentinels}. Behind a partition, it stays a master. */
+/**
+ * Whether the sentinels can also reach a node that {@link isBeingDemotedBySentinels}. Behind a partition, it stays a
+ * master.
+ */
 export function isAboutToBecomeReplica(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   if (
     !isBeingDemotedBySentinels(node, snapshot) ||

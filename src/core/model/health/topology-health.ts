@@ -236,7 +236,7 @@ export const seriousFindings = (findings: readonly Finding[]): Finding[] =>
 export const needsRepair = (topology: TopologySnapshot, findings: readonly Finding[]): boolean =>
   !isReadOnly(topology) && repairableFindings(findings).some(({ severity }) => severity !== 'info');
 
-/** The worst of the findings that affect a node's mark. Only a cause makes it an error. */
+/** The worst of the findings that affect a node's health level. Only a root cause makes it an error. */
 function worstFindingOn(
   nodeId: string,
   findings: readonly Finding[],
@@ -250,7 +250,7 @@ function worstFindingOn(
   return nodeFindings.length > 0 ? { level: 'warning', finding: nodeFindings[0] } : { level: 'ok' };
 }
 
-/** A node's mark, which is the same in every view. */
+/** A node's health level including its findings, which is the same in every view. */
 export const nodeLevelWithFindings = (
   nodeId: string,
   nodeLevel: HealthLevel,
@@ -317,7 +317,7 @@ const withProblemCount = (sentence: Text, count: number): Text =>
 const isStaleFinding = ({ rule }: Finding, level: HealthLevel): boolean =>
   level === 'off' && rule !== 'exited' && rule !== 'out-of-memory';
 
-/** {@link topologyHealthWithFindings}, reduced to the worst. */
+/** {@link topologyHealthWithFindings}, reduced to the worst problem. */
 export function shortDiagnosis(snapshot: TopologySnapshot, findings: readonly Finding[]): Text {
   const partition = observedPartitionOf(snapshot);
   if (partition) return partitionHeadline(partition);

@@ -118,7 +118,9 @@ type VersionedServer = ServerVersion | ReportedVersion;
 export const serverSupports = (server: VersionedServer | undefined, capability: ServerCapability): boolean =>
   hasCapability(server, capability) === true;
 
-/** Whether a server is known to be without a capability. Unlike `!supports(…)`, false if its version is unknown. */
+/**
+ * Whether a server is known to be without a capability. Unlike `!serverSupports(…)`, false if its version is unknown.
+ */
 export const serverLacks = (server: VersionedServer | undefined, capability: ServerCapability): boolean =>
   hasCapability(server, capability) === false;
 

@@ -45,7 +45,10 @@ export interface LockoutChange extends ChangedNode {
   readonly source: string;
 }
 
-/** The server is restarted, and forgets the settings and users that are in no file. A {@link SettingsSavedBeforeRestart} has them. */
+/**
+ * The server is restarted, and forgets the settings and users that are in no file. A {@link SettingsSavedBeforeRestart}
+ * has them.
+ */
 export interface TemporaryRestartChange extends ChangedNode {
   readonly kind: 'restart';
   /** The run id of the process that had the settings. */

@@ -27,7 +27,7 @@ export interface NextStartPrediction {
   readonly edits: readonly Text[];
 }
 
-/** A `NextStart` for display, without the content of any file. */
+/** A `NextStartPrediction` for display, without the content of any file. */
 export interface NextStartSummary
   extends Pick<NextStartPrediction, 'isRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
   readonly hasPatch: boolean;

@@ -51,7 +51,7 @@ export interface RuleMatch {
 }
 
 export interface Finding extends RuleMatch {
-  /** `<rule>/<about>`. Stays the same for as long as the problem does. */
+  /** `<rule>/<subjectKey>`. Stays the same for as long as the problem does. */
   readonly id: string;
   readonly rule: string;
   readonly severity: FindingSeverity;
@@ -160,7 +160,7 @@ export const unreachableServerAdvice = (names: string): Text =>
 export const oncePerSnapshot: <T>(compute: (s: TopologySnapshot) => T) => (s: TopologySnapshot) => T =
   memoizeByObject;
 
-/** The `about` of a match for several nodes, in place of all their ids, which would be too long to type. */
+/** The `subjectKey` of a match for several nodes, in place of all their ids, which would be too long to type. */
 export const SEVERAL_NODES_SUBJECT_KEY = 'nodes';
 
 const withPerNodeFindings = <F extends Finding>(findings: readonly F[]): F[] =>

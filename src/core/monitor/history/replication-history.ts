@@ -59,7 +59,7 @@ export function toOffsetReading(master: MasterFacts, at: number): OffsetReading 
 }
 
 /**
- * Bytes per second written to a master's replication stream between two marks. NaN if they belong to different
+ * Bytes per second written to a master's replication stream between two readings. NaN if they belong to different
  * histories: after a failover or restart, the offset starts over under a new replication id.
  */
 export function replicationBytesPerSecond(earlier: OffsetReading | undefined, later: OffsetReading): number {
@@ -102,7 +102,7 @@ export function secondsSinceMasterContact(node: NodeSnapshot, snapshot: Topology
 
 /**
  * The sample that a node's last answer adds to its history.
- * @param previousReading the master's mark from the previous round
+ * @param previousReading the master's offset in the previous round
  */
 export function historySampleOf(
   node: NodeSnapshot,

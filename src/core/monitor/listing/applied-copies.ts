@@ -15,7 +15,8 @@ export class AppliedSpecCache {
   constructor(private readonly log: Log) {}
 
   /**
-   * The records, and the copies of those that are missing. Never rejects: a copy that cannot be read is tried again next time.
+   * The records, and the copies of those that are missing. Never rejects: a copy that cannot be read is tried again
+   * next time.
    * @param isSpecUnchanged whether a topology is known to have the spec of its labels
    */
   async fillMissingRecords(
@@ -35,7 +36,8 @@ export class AppliedSpecCache {
     );
     await Promise.all(
       topologiesToRead.map(async ([id, topologyNodes]) => {
-        // The engine handles one request for a container's files at a time, and the first is asked for its completion mark.
+        // The engine handles one request for a container's files at a time, and the first is asked for its completion
+        // marker.
         const [first, second] = topologyNodes.toSorted((a, b) => a.index - b.index);
         const node = second && second.addition === undefined ? second : first;
         if (!node || isSpecUnchanged(id)) return void this.#specCopiesByTopology.set(id, undefined);

@@ -48,7 +48,7 @@ export class CompletionTracker {
     this.#markerMissingAtByContainer.clear();
   }
 
-  /** Makes the next {@link read} look for the files that were missing, however recently. */
+  /** Makes the next {@link readMarkerFiles} look for the files that were missing, however recently. */
   recheckMissingMarkers(): void {
     this.#markerMissingAtByContainer.clear();
   }
@@ -95,9 +95,9 @@ const labeledNodes = (rows: readonly ContainerRow[]): LabeledNode[] =>
   rows.flatMap(({ labels, facts }) => (labels ? [{ labels, facts }] : []));
 
 /**
- * The size of a node's mark in bytes, or undefined if its volume does not show that its creation was finished. If the
- * first node is gone with the mark, the creation counts as finished if the next node was connected to the others: only
- * seeding comes after that, and then every node has the mark.
+ * The size of a node's marker file in bytes, or undefined if its volume does not show that its creation was finished.
+ * If the first node is gone with the marker, the creation counts as finished if the next node was connected to the
+ * others: only seeding comes after that, and then every node has the marker.
  */
 async function readMarkerFileSize(
   engine: Engine,

@@ -225,8 +225,8 @@ export class TopologyLister {
       this.completionTracker.creatingTopologyIds,
     );
     const temporaryById = await this.#readTemporaryTopologies(engine, listedRows, listVolumes);
-    // Leases are read before marks. A creation writes its mark and then releases its lease,
-    // so in the other order we could miss both, and take a finished creation for a killed one.
+    // Leases are read before markers. A creation writes its marker and then releases its lease, so in the other order
+    // we could miss both, and take a finished creation for a killed one.
     const unfinishedChanges = [...this.#appliedRecords].flatMap(([topology, { unfinished }]) =>
       unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
     );

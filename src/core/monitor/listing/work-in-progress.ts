@@ -114,7 +114,7 @@ export class UnfinishedWorkTracker {
 
   /**
    * Waits until it is known whether the work on these topologies is still running.
-   * @returns whether that was in doubt
+   * @returns whether any lease was uncertain
    * @throws Failure
    */
   waitForUncertainLeases(engine: Engine, topologies: readonly TopologySnapshot[]): Promise<boolean> {

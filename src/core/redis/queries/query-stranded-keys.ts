@@ -95,8 +95,8 @@ async function slotStatsCoverAllKeys(connection: NodeConnection): Promise<boolea
 }
 
 /**
- * Like {@link slotStatsCoverAllKeys}, without CLUSTER SLOT-STATS. That takes several pipelines, so it is true only if no key
- * changes meanwhile.
+ * Like {@link slotStatsCoverAllKeys}, without CLUSTER SLOT-STATS. That takes several pipelines, so it is true only if
+ * no key changes meanwhile.
  */
 async function slotCountsCoverAllKeys(connection: NodeConnection): Promise<boolean> {
   const readTotals = async () => {

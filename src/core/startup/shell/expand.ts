@@ -194,7 +194,7 @@ export class WordExpander {
   }
 }
 
-/** The text that is written without quotes, with a mark for everything else. */
+/** The text that is written without quotes, with a `"` in the place of everything else. */
 const unquotedText = (pieces: readonly ExpandedPiece[]): string =>
   pieces.map(({ chars, kind }) => (kind === 'bare' ? tracedTextToString(chars) : '"')).join('');
 

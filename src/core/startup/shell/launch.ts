@@ -189,7 +189,10 @@ function evaluateImageScript(
   return recordServerLaunch(imageLaunch, call);
 }
 
-/** @param countLeadingArgs how many arguments come before the program; undefined if there is an option that is not listed */
+/**
+ * @param countLeadingArgs how many arguments come before the program; undefined if there is an option that is not
+ * listed
+ */
 const createWrapperHandler =
   (countLeadingArgs: (args: readonly string[]) => number | undefined): ShellCommandHandler =>
   (call) => {

@@ -20,7 +20,7 @@ export abstract class ShellWordParser {
   protected position = 0;
   protected readonly code: string;
 
-  /** @param chars one for each character, without marks of empty values */
+  /** @param chars one for each character, without placeholders of empty values */
   constructor(
     protected readonly chars: TracedText,
     protected readonly dialect: ScriptDialect,

@@ -23,7 +23,10 @@ import {
 } from './common-conditions';
 import { hasFailoverDisabled } from './failover-readiness';
 
-/** The masters with slots. Those that are `halted` look well to the others until the node timeout has passed. */
+/**
+ * The masters with slots. The `halted` ones are stopped or paused, but look well to the others until the node timeout
+ * has passed.
+ */
 function votingMastersIn(
   snapshot: TopologySnapshot,
 ): Record<'all' | 'up' | 'halted', readonly ClusterPeer[]> {
@@ -110,7 +113,7 @@ function checkViewsAvailable({ nodes }: TopologySnapshot): UnconfirmedOutcome {
   );
 }
 
-/** The halted masters whose replicas are all halted too. */
+/** The stopped or paused masters whose replicas are all stopped or paused too. */
 function mastersOfStoppedShards(snapshot: TopologySnapshot): { readonly name: string }[] {
   const peers = clusterMembersIn(snapshot)[0]?.view.peers ?? [];
   return votingMastersIn(snapshot)

@@ -63,8 +63,8 @@ export const withoutStoppedOrPaused = (nodes: readonly NodeSnapshot[]): NodeSnap
   nodes.filter((node) => !isStoppedOrPaused(node));
 
 /**
- * Whether an address that other nodes report is that of a halted node. A stopped container may have lost its address,
- * but is the only explanation for an unknown one if all other nodes answer.
+ * Whether an address that other nodes report is that of a stopped or paused node. A stopped container may have lost its
+ * address, but is the only explanation for an unknown one if all other nodes answer.
  * @param candidates the nodes that the address may belong to
  */
 export function isStoppedOrPausedAt(
@@ -85,7 +85,7 @@ export const MASTER_NOT_RUNNING_OUTCOME: UnconfirmedOutcome = {
   reason: text('the master is not running, and has not been replaced yet'),
 };
 
-/** Objects to the nodes whose state is unknown. */
+/** Returns “not checked” if the state of any node is unknown. */
 export const checkAllResponded = (nodes: readonly NodeSnapshot[]): UnconfirmedOutcome =>
   notCheckedOutcomeIfAny(
     withoutStoppedOrPaused(nodes).filter((node) => !observedRole(node) && node.answer.kind !== 'notAsked'),

@@ -64,7 +64,9 @@ function isMasterStoppedOrPaused(snapshot: TopologySnapshot): boolean {
   );
 }
 
-/** The halted sentinels, if too few are left. The others count them until down-after-milliseconds has passed. */
+/**
+ * The stopped or paused sentinels, if too few are left. The others count them until down-after-milliseconds has passed.
+ */
 function stoppedSentinelsIfTooFewRemain(snapshot: TopologySnapshot): NodeSnapshot[] {
   const sentinels = sentinelNodes(snapshot);
   const monitoringSentinels = monitoringSentinelsIn(snapshot);
@@ -177,7 +179,10 @@ const quorumCondition: FailoverConditionDefinition = {
   },
 };
 
-/** Objects if it is unknown whether these nodes allow every sentinel to run the commands that it sends there. */
+/**
+ * Returns “not checked” if it is unknown whether these nodes allow every sentinel to run the commands that it sends
+ * there.
+ */
 function checkPermissionsKnown(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,

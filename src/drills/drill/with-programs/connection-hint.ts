@@ -69,7 +69,7 @@ export interface ProgramConnectionHelp {
  * Waits for a program to begin its work. If it has not even connected, this says where it should: after a few seconds,
  * and again when the wait fails.
  * @param isConnected never rejects
- * @throws what `waiting` throws; Failure if the command's time runs out
+ * @throws what `workStartPromise` throws; Failure if the command's time runs out
  */
 export async function withConnectionHint<T>(
   workStartPromise: Promise<T>,

@@ -18,7 +18,7 @@ import {
   toExplanationOnlyFixes,
 } from './waiting-advice';
 
-/** Why a program failed, with the code of its client library that cures it. */
+/** Returns the causes of a program's failure, each with the code for its client library that fixes it. */
 export function findClientFixes(client: ClientAdviceContext): ClientAdviceStep[] {
   const { program, library } = client;
   const { ending, refusals, node } = program;

@@ -16,7 +16,10 @@ import { OLD_MASTER_SILENT_REASON, silentMasterFailureKindOf } from './waiting-a
 /** One setting of a framework, and where it goes. */
 export interface FrameworkSetting {
   readonly how: Text;
-  /** Gets the longest wait of the program's blocking commands in seconds, or 0. Without it, no cure is known. */
+  /**
+   * Returns the setting's code, given the longest wait of the program's blocking commands in seconds, or 0. Omitted if
+   * no fix is known.
+   */
   readonly line?: (waitSeconds: number) => string;
   /**
    * Whether to advise the setting. False if the traffic shows that it is in effect, or that the program has no use for
@@ -34,7 +37,7 @@ export interface ClientFramework extends ClientCatalogEntry {
   readonly client?: ClientLibrary;
   /**
    * Says which client to change, if the program creates the client itself. The client's code is then advised where
-   * `cures` has none.
+   * `settingsByFailure` has none.
    */
   readonly clientInstruction?: Text;
   /** Traffic that may come from the framework or from its plain client. Such a program gets the advice for both. */
@@ -44,7 +47,7 @@ export interface ClientFramework extends ClientCatalogEntry {
    * only gets this framework as a lookalike.
    */
   readonly uniqueCommand?: RegExp;
-  /** Whether its cures for a silent master also serve its subscriptions. */
+  /** Whether its settings for a silent master also fix its subscriptions. */
   readonly silentMasterFixCoversSubscriptions?: boolean;
   readonly settingsByFailure: Readonly<
     Partial<Record<ClientFailureKind, FrameworkSetting | readonly FrameworkSetting[]>>
@@ -61,7 +64,7 @@ export function frameworkFixes(
     const candidateSettings = [(failure && framework.settingsByFailure[failure]) ?? []].flat();
     return candidateSettings.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
   };
-  /** The failure under which the framework lists the cure for a fix of its client. */
+  /** The failure under which the framework lists the setting for a fix of its client. */
   const frameworkFailureOf = ({ failure }: ClientAdviceStep): ClientFailureKind | undefined => {
     const isCoveredBySilentMasterFix =
       failure === 'blocking' || (failure === 'subscription' && framework.silentMasterFixCoversSubscriptions);

@@ -106,7 +106,7 @@ export const hasSiblingCommandReachedNewMaster = (
     ({ shard, arrivalTimes }) => shard === tracker.shard && arrivalTimes.lastAt >= recoveredAt,
   );
 
-/** Like `hasCompanionMoved`, for all regular commands of a workload. */
+/** Like `hasSiblingCommandReachedNewMaster`, for all regular commands of a workload. */
 export function hasWorkloadReachedNewMaster(
   { log, program }: ProgramTrafficView,
   workload: Workload,

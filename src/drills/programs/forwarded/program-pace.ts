@@ -11,7 +11,7 @@ export class ProgramSilenceTracker {
   /** The most frequent work that was going on when the fault began. Waiting for data has no pace. */
   #fastestWorkload: Workload | undefined;
   #lastActiveAt = Number.NEGATIVE_INFINITY;
-  /** Whether any client has failed to reach a node since `#activeAt`. */
+  /** Whether any client has failed to reach a node since `#lastActiveAt`. */
   #hasConnectFailed = false;
 
   beginFault(at: number, workloads: Iterable<Workload>): void {

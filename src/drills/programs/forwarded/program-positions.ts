@@ -12,7 +12,7 @@ export interface ProgramNodeUsage extends ProgramIdentity {
 
 const usesAnyNode = ({ nodes }: ProgramNodeUsage): boolean => nodes.length > 0;
 
-/** Returns the positions of the programs whose connections pass through our forwarders. */
+/** Returns the nodes that each program uses, for the programs whose connections pass through our forwarders. */
 export const nodeUsageFromForwardedTraffic = (
   programs: readonly ProgramTraffic[],
   now: number,
@@ -33,7 +33,7 @@ export const nodeUsageFromForwardedTraffic = (
     })
     .filter(usesAnyNode);
 
-/** Returns the positions of sampled programs. A program has left a node if it has since begun to use another. */
+/** Returns the nodes that each sampled program uses. A program has left a node if it has since begun to use another. */
 export const nodeUsageFromSamples = (records: readonly ProgramRecord[]): ProgramNodeUsage[] =>
   records
     .map(({ program, servedSpans, connections }) => {

@@ -56,7 +56,7 @@ export class TrafficConnection implements ForwardedConnectionInfo {
   libraryVersion = '';
   /** The work that the connection has done, by kind of work and shard. */
   readonly work = new Map<string, ProgramWorkload>();
-  /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
+  /** The entry of `workloadsByKey` that was last looked up, which the reply and often the next command need again. */
   lastWorkloadLookup?:
     | (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: ProgramWorkload })
     | undefined;

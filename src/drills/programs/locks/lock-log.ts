@@ -57,8 +57,8 @@ export class RedisLockDetector {
   }
 
   /**
-   * @param previousRecoveryAt when the programs had recovered from the previous fault. The long holds that it caused must not pass
-   * for usual ones
+   * @param previousRecoveryAt when the programs had recovered from the previous fault. The long holds that it caused
+   * must not pass for usual ones
    */
   beginFault(at: number, previousRecoveryAt: number): void {
     this.#watchedLocks.clear();

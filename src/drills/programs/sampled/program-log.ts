@@ -22,7 +22,7 @@ import { CommandStatsTrackers } from './command-stats-trackers';
 /** A period without interruption in which a node served a part of a program. */
 export interface ServedSpan {
   readonly node: string;
-  /** Parts of a program fail separately: its subscriptions, or else the name of the connections. */
+  /** The connections of a program fail in separate groups: its subscriptions, or else those with one name. */
   readonly connectionGroup: string;
   /** When a sample first showed the span; `from` is an estimate. */
   readonly firstSampledAt: number;

@@ -83,7 +83,7 @@ export const isProgramServedSteadily = ({ servedSpans }: ProgramRecord): boolean
         3,
   );
 
-/** A part of a program, with its longest break. */
+/** A workload of a program, with its longest outage. */
 type WorkloadWithOutage = SampledWorkload &
   ReturnType<typeof findLongestOutage> & {
     /** The master that the part had not left when its time was up. */
@@ -354,7 +354,7 @@ function spansWithoutFailures(
 }
 
 /**
- * The longest break after the event, or the one that still lasts; and the longest pause, however usual it is.
+ * Returns the longest outage after the event, or the one that still lasts; and the longest pause, however usual it is.
  * @param averageGapMs the average time between two commands
  */
 function findLongestOutage(

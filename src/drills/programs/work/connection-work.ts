@@ -3,7 +3,7 @@ import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags
 import { bullQueueOf } from '../bullmq';
 import { type CounterDelta, isHousekeepingCommand, type NodeSample } from './node-sample';
 
-/** The key for the part of a program that is connected to receive messages of channels. */
+/** The name of the group of a program's connections that receive messages of channels. */
 export const SUBSCRIBER_CONNECTION_GROUP = ' subscription';
 
 /** A sample, with what earlier samples have shown about its connections. */
@@ -45,7 +45,10 @@ export const usualCommandRate = (
     .filter(({ kind, command }) => kind !== 'subscriber' && !waiting.has(command))
     .reduce((sum, { commands = 0, ageSeconds }) => sum + commands / Math.max(1, ageSeconds), 0);
 
-/** The parts of a program that a node has served since the last sample, and whether it refused a connection's commands. */
+/**
+ * Returns the groups of a program's connections that a node has served since the last sample, and whether it refused a
+ * connection's commands.
+ */
 export function findServedConnectionGroups(
   clients: readonly ClientListEntry[],
   sample: IndexedNodeSample,

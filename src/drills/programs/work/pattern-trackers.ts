@@ -314,7 +314,7 @@ const isDigitAt = (key: string, index: number): boolean =>
   key.charCodeAt(index) >= ZERO_CHAR_CODE &&
   key.charCodeAt(index) <= ZERO_CHAR_CODE + 9;
 
-/** The same as `keyFormOf(key) === form`, without creating a string. */
+/** The same as `maskNumbersInKey(key) === maskedKey`, without creating a string. */
 export function matchesMaskedKey(key: string, maskedKey: string): boolean {
   let maskedIndex = 0;
   for (let keyIndex = 0; keyIndex < key.length;) {

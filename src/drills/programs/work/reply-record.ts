@@ -66,7 +66,7 @@ export class ReplyStats {
     this.#lastErrorCode = undefined;
   }
 
-  /** @param isAfterRecovery whether the error came after the recovery */
+  /** @param isAfterRecovery whether the error came after the recovery, and so counts against the work */
   noteError(code: string, node: string, at: number, count: number, isAfterRecovery: boolean): void {
     if (this.#lastErrorAtByCode.size < MAX_ERROR_CODES || this.#lastErrorAtByCode.has(code))
       this.#lastErrorAtByCode.set(code, at);

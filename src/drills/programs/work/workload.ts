@@ -16,7 +16,7 @@ const CONSUMER_GAP_TOLERANCE_MS = 1000;
 export class Workload {
   lastCommand: Pick<ForwardedCommand, 'name' | 'key' | 'blockMs'> = { name: '', key: undefined };
   readonly lastKeyByCommand = new Map<string, string | undefined>();
-  /** Whether the workload waits for data, so that a late reply is no trouble. */
+  /** Whether the workload waits for data, so that a late reply is normal. */
   readonly blocksOrSubscribes: boolean;
   /** Which node last served it, and when. */
   node: string | undefined;
@@ -174,7 +174,7 @@ export class Workload {
     this.#stateBeforePresumed = undefined;
   }
 
-  /** The workload has had nothing to send, so its trouble lasted only until it could have been served. */
+  /** The workload has had nothing to send, so its interruption lasted only until it could have been served. */
   endInterruption(at: number): void {
     if (this.#countsSilenceAsOutage && this.interruptedSince !== undefined)
       this.#noteOutage(this.interruptedSince, at);

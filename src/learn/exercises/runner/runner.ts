@@ -31,7 +31,10 @@ interface CurrentExerciseStep {
   readonly step: ExerciseStep;
 }
 
-/** @param stepIndex the step that the learner saw. Another window may have gone on since @throws Failure */
+/**
+ * @param stepIndex the step that the learner saw. Another window may have gone on since
+ * @throws Failure
+ */
 function requireCurrentStep(
   { monitor }: Application,
   topologyId: string,
@@ -193,7 +196,7 @@ export async function waitForStepCompletion(
   if (!isDone()) throw new Failure(text('The step is still not done'), { ...(missing && { next: missing }) });
 }
 
-/** Does the open step for the learner, except for its question, and waits until it is ticked. @throws LossRefused, Failure, Cancelled */
+/** Does the open step for the learner, except for its question, and waits until it is ticked. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export async function solveStepForLearner(
   app: Application,
   { id: topologyId, exercise }: TopologySnapshot,

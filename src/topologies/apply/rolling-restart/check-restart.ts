@@ -69,7 +69,7 @@ import {
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
  * what those write. The nodes themselves only write a snapshot, for which the topology must be locked.
- * @throws Failure if the change is impossible; LossRefused, Cancelled
+ * @throws Failure if the change is impossible; LossNotAcceptedFailure, Cancelled
  */
 export async function testRollingRestart(
   { monitor, operation }: Work,

@@ -7,7 +7,7 @@ import { needsImageChange, type RollingRestartChange } from '../../servers/node-
 import { serverOwnedTarFile } from '../../servers/node-config';
 import { imageIdOf } from '../../servers/running-image';
 
-/** The file that holds a replica's predecessor. It is outside the volume, so it goes away with the container. */
+/** The file that holds a replica's rollback state. It is outside the volume, so it goes away with the container. */
 const ROLLBACK_STATE_FILE = '.topology-predecessor';
 
 const rollbackStateSchema = z.object({
@@ -53,7 +53,7 @@ export async function readRollbackState(
     : { ...rollbackState, image: rollbackState.imageId };
 }
 
-/** The predecessor of a replica, if a change takes it back to that image. @throws Failure */
+/** The rollback state of a replica, if a change takes it back to that image. @throws Failure */
 export async function findRollbackStateForImage(
   engine: Engine,
   topology: TopologySnapshot,

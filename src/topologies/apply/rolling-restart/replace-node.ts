@@ -34,7 +34,7 @@ interface ReplacedNode extends NodeInTopology {
 /**
  * Gives a node a new container. The old container is only removed once the data was found in the new one.
  * @returns the id of the new container
- * @throws DataNotLoaded, Failure, Cancelled
+ * @throws DataNotLoadedFailure, Failure, Cancelled
  */
 export async function replaceNodeContainer(
   task: Task<NodeProvisioner>,
@@ -154,7 +154,7 @@ export interface NodeReplacementOptions {
   readonly needsNoSnapshot?: boolean;
   /** Runs once the data is saved. If it throws, the node keeps running. */
   readonly beforeStop?: () => Promise<void>;
-  /** Reverts what `fill` did to the node's volume. */
+  /** Reverts what `prepareNewContainer` did to the node's volume. */
   readonly undoPreparation?: () => Promise<void>;
   /** Runs once the new server responds. If it throws, that counts as no response. */
   readonly confirm?: (newId: string) => Promise<void>;
@@ -202,7 +202,6 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
 /**
  * Gives a restarted server the role that it had. It starts with the role in its command or file, which may be from
  * before a failover.
- * @param roleReply the server's reply to ROLE
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 async function restoreRole(

@@ -45,7 +45,7 @@ interface RestartRun extends RollingRestartTask<NodeProvisioner> {
 /**
  * Restarts nodes one at a time. No step follows until each restarted replica has proven to have its master's data.
  * @param nodeIds the nodes that lack the change
- * @throws ChangeRolledBack, Failure, Cancelled, and connection errors
+ * @throws ChangeRolledBackFailure, Failure, Cancelled, and connection errors
  */
 export async function restartNodesOneByOne(
   rollout: RollingRestartTask<NodeProvisioner>,
@@ -131,7 +131,7 @@ const describeRejectedWrites = (replica: NodeSnapshot, master: NodeSnapshot): Te
 /**
  * Checks the replicas that have the change. One that differs for another reason than the change gets one new copy.
  * @returns false if a replica was restarted for that
- * @throws ReplicaDiffers
+ * @throws ReplicaDiffersFailure
  */
 async function verifyReplicas(run: RestartRun, topology: TopologySnapshot): Promise<boolean> {
   const { monitor, operation, pendingIds, resyncedIds } = run;

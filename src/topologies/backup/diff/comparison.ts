@@ -115,7 +115,7 @@ export class BackupComparison {
     readonly signal: AbortSignal,
   ) {}
 
-  /** See {@link MasterConnections.retry}. */
+  /** See {@link MasterConnections.retryIfMastersChange}. */
   retry<T>(action: (target: RestoreTarget) => Promise<T>): Promise<T> {
     return this.masters.retry(action, () => !this.backupServers.some((source) => source.hasEnded()));
   }
@@ -141,7 +141,7 @@ export class BackupComparison {
    * Compares the keys of a temporary server with the topology. `extra` is for a key that has expired on the temporary
    * server.
    * @param onPresent is called with how many of the keys a master certainly has
-   * @throws MastersChanged, Failure, Cancelled, and connection errors
+   * @throws MastersChangedFailure, Failure, Cancelled, and connection errors
    */
   async compare(
     target: RestoreTarget,

@@ -61,7 +61,7 @@ export class MasterConnections {
     return this.#target;
   }
 
-  /** Asks the nodes. @throws MastersChanged if a master was replaced or restarted, or if slots have moved; Failure */
+  /** Asks the nodes. @throws MastersChangedFailure if a master was replaced or restarted, or if slots have moved; Failure */
   async assertUnchanged(): Promise<void> {
     const current = await this.#findMasters();
     if (current instanceof Error || slotLayoutKeyOf(current) !== this.#slotLayoutKey)

@@ -69,7 +69,7 @@ function examplesOf(page: KeyPageToRestore): KeyRestorePlan['examples'] {
  * Restores some keys of a backup while clients keep working. It notes the values to replace, backs up the topology, and
  * then replaces only values that are still the same. So whatever it overwrites is in that backup.
  * @param progress is kept up to date, for the caller to report a failure or cancellation
- * @throws LossRefused if the keys do not fit; Failure, Cancelled
+ * @throws LossNotAcceptedFailure if the keys do not fit; Failure, Cancelled
  */
 export function restoreSelectedKeys(
   work: Work,

@@ -49,8 +49,8 @@ export interface LoadedShard extends Pick<ReloadResult, 'counts'> {
 }
 
 /**
- * Has an empty master load its snapshot, and its replicas synchronize. A cancellation waits for the
- * servers, which cannot be interrupted, so that the previous data can be put back on all of them.
+ * Has an empty master load its snapshot, and its replicas synchronize. A cancellation waits for the servers, which
+ * cannot be interrupted, so that the previous data can be put back on all of them.
  * @param mayRecreateTopology whether the topology counts as incomplete should this process die
  * @throws Failure, Cancelled
  */

@@ -154,7 +154,8 @@ export async function removeDuplicatesInUnownedSlots(
       shards[i]?.node ?? server.name,
       formatCount(shared.different),
     );
-    // `differs` would make the user choose. No need here: the right value is that of the slot's owner, which clients saw.
+    // `hasDifferentValues` would make the user choose. No need here: the right value is that of the slot's owner, which
+    // clients saw.
     overlaps.push({ what, hasDifferentValues: false, hasIdenticalKeySets: false });
   }
   return { from: remaining, overlaps };

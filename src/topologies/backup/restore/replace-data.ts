@@ -65,7 +65,7 @@ interface ReplacementWork extends RestoreWork {
  * Replaces all data of the target, and compares the result with the source. If it fails halfway, the target has only
  * part of the data: the caller restores the previous data.
  * @param stagedShards the snapshots that the masters load; without any, keys are copied
- * @throws Failure, Cancelled; LossRefused if memory ran out after all
+ * @throws Failure, Cancelled; LossNotAcceptedFailure if memory ran out after all
  */
 export async function replaceTopologyData(
   restore: RestoreWork,
@@ -252,8 +252,8 @@ const OVERHEAD_BYTES = 2 ** 20;
 const LAYOUT_TOLERANCE_RATIO = 0.05;
 
 /**
- * @returns `evictions`: those that are normal for a full cache; `evicted`: the number of all evicted keys; `areMany`:
- *   whether more were evicted than any client's buffers would displace
+ * @returns `evictionRemarks`: on evictions that are normal for a full cache; `evictedKeyCount`: all evicted keys;
+ * `hasExcessiveEvictions`: whether more were evicted than any client's buffers would displace
  */
 async function findMemoryLosses(
   plan: RestorePlan,

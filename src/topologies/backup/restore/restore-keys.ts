@@ -42,7 +42,7 @@ interface KeyCopyResult {
  * Copies every key of a server to the master that owns it, with its database, expiry and protection from eviction.
  * Existing keys are replaced.
  * @param onCopied called with the number of keys in each batch
- * @throws Failure naming the server that failed to return or accept them; LockLost and Cancelled between two batches
+ * @throws Failure naming the server that failed to return or accept them; LockLostFailure and Cancelled between two batches
  */
 export async function copyKeysToMasters(
   { to: target, operation: { signal, assertLockHeld } }: RestoreWork,

@@ -12,7 +12,7 @@ interface CodeRemark {
 
 /** One step of the advice for a program. */
 export interface ClientAdviceStep {
-  /** The cause. If there is no `instruction`, this also says what to do. */
+  /** The cause. If there is no `how`, this also says what to do. */
   readonly why?: Text | undefined;
   /** What to do, and where the code goes. */
   readonly how?: Text | undefined;
@@ -36,7 +36,10 @@ export interface ClientCatalogEntry {
    * not enough to recognize the library.
    */
   readonly extraPatterns?: { readonly name?: RegExp; readonly command?: RegExp };
-  /** The tests in test/engine/drills/programs/catalog run each of these cures. Reports mark all other code as untested. */
+  /**
+   * The tests in test/engine/drills/programs/catalog run the code for each of the `fixedFailures`. Reports mark all
+   * other code as untested.
+   */
   readonly tested?: {
     readonly version: string;
     readonly fixedFailures: readonly ClientFailureKind[];
@@ -53,7 +56,7 @@ export interface ClientLibrary extends ClientCatalogEntry {
    * client needs neither.
    */
   readonly leaveOldMasterCode: CodeByShape;
-  /** Whether `leaveOldMaster` is enough even for subscriptions and blocking commands. */
+  /** Whether `leaveOldMasterCode` is enough even for subscriptions and blocking commands. */
   readonly leaveCodeCoversAllCommands?: boolean;
   /** The option for the reply timeout that the client needs under Sentinel and in a cluster. */
   readonly timeout?: string;

@@ -39,7 +39,7 @@ export function chooseSlotsForTransfers(
 /**
  * Pairs masters that have too many slots with masters that have too few, largest first. Gives fewer transfers than
  * there are masters.
- * @param slotDeltaById by id, how many slots each master gains (negative: loses); adds up to 0
+ * @param slotDeltaById how many slots each master gains (negative: loses); adds up to 0
  */
 export function planSlotCountTransfers(slotDeltaById: ReadonlyMap<string, number>): PlannedTransfer[] {
   const changes = [...slotDeltaById].map(([id, by]) => ({ id, by })).filter(({ by }) => by !== 0);

@@ -1,4 +1,4 @@
-/** One operation shows one notification: what a command has to tell is collected, and shown when the command ends. */
+/** One operation shows one notification: a command's notices are collected, and shown when the command ends. */
 import { render, type Text } from '../../../core/model/text';
 import type { CommandContext } from '../command-context';
 import type { Notice } from '../notice';
@@ -34,7 +34,9 @@ export function collectNotices(baseContext: CommandContext): {
 /** Entries about programs and nodes may follow that of the operation. */
 const MAX_SEARCHED_ENTRIES = 50;
 
-/** Whether the user has a result in sight already: its dashboard is visible, and the activity has it as a success. */
+/**
+ * Whether the user can see a result already: the dashboard is visible, and its activity lists the result as a success.
+ */
 export function isResultVisibleInDashboard(
   context: CommandContext,
   topologyId: string,
@@ -46,7 +48,7 @@ export function isResultVisibleInDashboard(
   return entry?.severity === 'good' || entry?.severity === 'info';
 }
 
-/** Tells the result of an operation, unless the user has it in sight already. */
+/** Shows the result of an operation in a notification, unless the user can see it already. */
 export function notifyResultUnlessVisible(context: CommandContext, topologyId: string, result: Text): void {
   if (!isResultVisibleInDashboard(context, topologyId, result)) context.notify(result);
 }

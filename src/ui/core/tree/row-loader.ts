@@ -76,7 +76,7 @@ export class TreeRowReloader {
   }
 
   async #revealProbe(probe: string): Promise<void> {
-    // It always rejects, by `endProbe`. VS Code itself logs a row that it could not fetch.
+    // The call always rejects, through `throwIfProbe`. VS Code itself logs a row that it could not fetch.
     await Promise.allSettled([this.reveal(probe)]);
   }
 }

@@ -85,7 +85,6 @@ interface RowView {
   readonly context: string;
   /** The label for screen readers. */
   readonly spoken: string;
-  /** Whether the row is initially expanded. */
   readonly open: boolean;
   /** The icon of a group, an eye by default; or what replaces the spinner of a pending row. */
   readonly icon?: string;
@@ -191,7 +190,7 @@ const inspectNodeClickCommand = (): RowView['click'] => ({
   options: { preserveFocus: true },
 });
 
-/** The row of a node; `kind` is the first word of its context value. */
+/** The row of a node; `displayRole` is the first word of its context value. */
 function nodeRow(
   displayRole: DisplayRole,
   node: NodeSnapshot,

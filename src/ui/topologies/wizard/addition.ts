@@ -148,7 +148,7 @@ async function confirmAdditionInSummary<Answers, Plan extends Confirmation>({
 const confirmAdditionItem = ({ title, remarks }: Confirmation): PromptChoice<'add'> => ({
   value: 'add',
   label: `$(add) ${localize(title)}`,
-  // The plan ends before any slots move, so only the row Slots knows what the master ends up with.
+  // The plan ends before any slots move, so only the Slots row can say which slots the master gets.
   detail: withoutRoutineRemarks(remarks, NO_SLOTS_YET_REMARK).map(localize).join(' '),
 });
 

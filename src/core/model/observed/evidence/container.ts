@@ -25,7 +25,7 @@ export interface PortBindingEvidence {
   readonly outside: number;
   /** The address of the host; empty or 0.0.0.0 for all. */
   readonly on: string;
-  /** Whether the engine chooses `outside` anew at each start. */
+  /** Whether the engine chooses `hostPort` anew at each start. */
   readonly isRandom?: true;
 }
 

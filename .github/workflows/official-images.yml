@@ -28,8 +28,8 @@ jobs:
     env:
       LAB_IMAGE: ${{ matrix.image }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -44,7 +44,7 @@ jobs:
           LAB_MODULES_IMAGE: ${{ matrix.image }}
         run: npm run test:all -- engine engine/topologies/modules/ --on docker --strict
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-${{ strategy.job-index }}
           path: test-results

@@ -24,15 +24,15 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       - uses: ./.github/actions/prepare
       - run: npm test -- --strict
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-core
           path: test-results
@@ -46,8 +46,8 @@ jobs:
       matrix:
         os: [windows-latest, macos-latest]
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -55,7 +55,7 @@ jobs:
         # PowerShell would drop the `--`.
         shell: bash
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-${{ matrix.os }}
           path: test-results
@@ -77,15 +77,15 @@ jobs:
           - tests: engine journey machines/late-ports journey/desktop.
             optional: ${{ github.ref_type == 'tag' }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Some tests run the code of earlier releases.
           fetch-depth: 0
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      # Current Python clients come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      # Python 3.15 comes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
       - uses: ./.github/actions/prepare
       # The built-in engine, and the installation of clients, need root.
       - id: tests
@@ -95,7 +95,7 @@ jobs:
       - if: steps.tests.outcome == 'failure'
         run: echo "::warning::Tests failed that block no release (${{ matrix.tests }})."
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-merge-${{ strategy.job-index }}
           path: test-results
@@ -137,14 +137,14 @@ jobs:
           - tests: engine startup/real-images $NO_OTHER_ENGINES
             optional: true
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      # Current Python clients, Podman, and Node for Windows and for the oldest VS Code come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      # Python 3.15, Podman, and Node for Windows and for the oldest VS Code come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
       - uses: ./.github/actions/prepare
       # The runners have cgroup v2, on which the tests cannot start a Kubernetes of their own.
       - uses: helm/kind-action@v1
@@ -167,7 +167,7 @@ jobs:
       - if: steps.tests.outcome == 'failure'
         run: echo "::warning::Tests failed that block no release (${{ matrix.tests }})."
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-release-${{ strategy.job-index }}
           path: test-results

@@ -3,7 +3,10 @@ import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 
-/** Debian's own Python: another one on the PATH lacks Debian's packages. */
+/**
+ * Debian's own Python, which runs only the tests of Debian's older redis-py: no other Python sees Debian's packages.
+ * The libraries from PyPI run on Python 3.15, which the tests get from conda-forge.
+ */
 export const PYTHON = '/usr/bin/python3';
 
 /** Whether packages can be installed: on Debian or a relative with apt, and as root. */

@@ -1,10 +1,9 @@
-import { join } from 'node:path';
-import { condaPackages } from '../../../lab/conda';
+import { virtualEnvWith } from './install-clients';
 
-/** Provides a package from conda-forge. @returns the Python that has it @throws Unavailable */
-export async function condaPython(name: string, version: string, ...more: string[]): Promise<string> {
-  return join(await condaPackages(`${name}-${version}`, [`${name}=${version}`, ...more]), 'bin', 'python');
-}
-
-/** Provides a newer redis-py than Debian's. @returns the Python that has it @throws Unavailable */
-export const currentRedisPy = (): Promise<string> => condaPython('redis-py', '7.4.0');
+/**
+ * Provides a newer redis-py than Debian's. It stays at 7.4, because redis-py 8 has a socket timeout by default, and so does
+ * not show the failures that the tests cure.
+ * @returns the Python that has it
+ * @throws Unavailable
+ */
+export const currentRedisPy = (): Promise<string> => virtualEnvWith('redis==7.4.0');

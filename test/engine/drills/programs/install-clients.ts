@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { cachedFolder } from '../../../lab/cached-folder';
+import { condaPackages } from '../../../lab/conda';
 import { installPackages } from '../../../lab/debian';
 import { programOf } from '../../../lab/engines/program';
 import { aptRoot } from '../../../lab/images/apt-root';
 import { packageFile } from '../../../lab/images/packages';
 import { run, tryRun } from '../../../lab/run';
 import { timedSay } from '../../../lab/say';
-import { condaPython } from './current-redis-py';
 
 /** @returns the PHP that has phpredis @throws Unavailable */
 export async function phpWithRedis(): Promise<string> {
@@ -24,13 +24,23 @@ const LIMITS = { timeoutMs: 300_000 };
 const folderName = (registry: string, packages: readonly string[]): string =>
   `${registry}-${createHash('sha256').update(packages.join()).digest('hex').slice(0, 12)}`;
 
+const PYTHON_VERSION = '3.15';
+
+/** Installs packages from PyPI into a virtual environment. @returns the path of its Python @throws Unavailable */
+export async function virtualEnvWith(...packages: string[]): Promise<string> {
+  const name = `python-${PYTHON_VERSION}`;
+  const pythonIn = (folder: string): string => join(folder, 'bin', 'python');
+  const python = pythonIn(await condaPackages(name, [`python=${PYTHON_VERSION}`, 'pip']));
+  const folder = await cachedFolder(folderName(name, packages), async (target) => {
+    await run(python, ['-m', 'venv', '--without-pip', target], LIMITS);
+    await run(python, ['-m', 'pip', '--python', pythonIn(target), 'install', '--quiet', ...packages], LIMITS);
+  });
+  return pythonIn(folder);
+}
+
 /** @returns the command of a Python that has these packages from PyPI @throws Unavailable */
 export async function pythonWith(...packages: string[]): Promise<string[]> {
-  const python = await condaPython('python', '3.13', 'pip');
-  const folder = await cachedFolder(folderName('pypi', packages), (target) =>
-    run(python, ['-m', 'pip', 'install', '--quiet', '--target', target, ...packages], LIMITS),
-  );
-  return ['env', `PYTHONPATH=${folder}`, 'PYTHONUNBUFFERED=1', python];
+  return ['env', 'PYTHONUNBUFFERED=1', await virtualEnvWith(...packages)];
 }
 
 /** @returns the node_modules folder that has these packages from npm */

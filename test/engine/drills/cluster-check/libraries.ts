@@ -10,18 +10,19 @@ import { timedSay } from '../../../lab/say';
 
 /** Not among the project's dependencies, because only the long tests need them. */
 const dependencies = {
-  '@keyv/redis': '5.1.6',
+  '@keyv/redis': '6.3.0',
   '@socket.io/redis-adapter': '8.3.0',
   'bee-queue': '2.0.0',
   bottleneck: '2.19.5',
   bull: '4.16.5',
-  bullmq: '6.9.0',
-  'connect-redis': '9.0.0',
+  bullmq: '6.9.14',
+  'connect-redis': '11.0.0',
   'express-session': '1.19.0',
   ioredis: '5.11.1',
-  keyv: '5.6.0',
-  'rate-limiter-flexible': '11.7.1',
+  keyv: '6.3.0',
+  'rate-limiter-flexible': '11.10.0',
   redis: '6.4.0',
+  'redis-5': 'npm:redis@5.12.5',
   redlock: '5.0.0-beta.2',
   'socket.io': '4.8.4',
 };

@@ -83,7 +83,9 @@ async function redlock(...resources) {
 }
 
 async function sessions() {
-  const store = new (load('connect-redis').RedisStore)({ client: await nodeRedis() });
+  // The package exports nothing to require(), so its file is loaded by its path.
+  const { RedisStore } = load(`${process.env.LIBRARIES}/connect-redis/dist/connect-redis.js`);
+  const store = new RedisStore({ client: await nodeRedis() });
   await each((id) => store.set(id, { cookie: {} }));
   return store;
 }
@@ -261,7 +263,7 @@ const scenarios = {
     assert.equal((await (await filled(nodeRedis)).keys('*')).length, 30);
   },
   async 'node-redis 5 KEYS'() {
-    const client = await filled(() => nodeRedis(load('@keyv/redis')));
+    const client = await filled(() => nodeRedis(load('redis-5')));
     const nodes = isFixed
       ? await Promise.all(client.masters.map((master) => client.nodeClient(master)))
       : [client];

@@ -4,7 +4,7 @@ import { scriptFile } from './script-file';
 const PACKAGES = [
   'ioredis@6.2.0',
   'redis@6.4.0',
-  'bullmq@6.9.0',
+  'bullmq@6.9.14',
   '@valkey/valkey-glide@2.5.2',
   'socket.io@4.8.4',
   '@socket.io/redis-adapter@8.3.0',

@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import {
   existsSync,
   mkdtempSync,
@@ -75,11 +76,11 @@ export function documented(words: string): string {
 }
 
 /** Not among our dependencies: their 400 packages would slow down everybody's first install. */
-const TEST_TOOLS = ['jest@30.5.2', 'jest-environment-jsdom@30', 'nock@14', 'typescript@4.9.5'];
+const TEST_TOOLS = ['jest@30.5.2', 'jest-environment-jsdom@30', 'nock@15', 'typescript@4.9.5'];
 
 /** The path of a file of the tools that users test with. */
 export function testTool(file: string): string {
-  const folder = join(cacheDir, 'test-tools');
+  const folder = join(cacheDir, `test-tools-${hash('sha256', TEST_TOOLS.join()).slice(0, 12)}`);
   const path = join(folder, 'node_modules', file);
   if (!existsSync(path))
     execFileSync('npm', [

@@ -75,7 +75,7 @@ test('nock, fake timers, jsdom and execSync do not get in the way', () => {
       await redis.remove();
     }, 60_000);`,
   );
-  write('nock.cjs', `require(${JSON.stringify(testTool('nock'))}).disableNetConnect();`);
+  write('nock.cjs', `require(${JSON.stringify(testTool('nock'))}).default.disableNetConnect();`);
   const environment = `--env=${testTool('jest-environment-jsdom')}`;
   const report = run(
     process.execPath,

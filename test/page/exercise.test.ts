@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
 import { tooFewMasters } from '../../src/diagnosis/findings/outlook/failover-readiness';
+import { withManualMode } from '../../src/learn/exercises/manual-mode';
 import type { PageSnapshot } from '../../src/protocol';
 import { master, observed, replica, topology } from '../fixtures/offline/observed';
 import { loadAxe, violations } from './axe';
@@ -158,7 +159,10 @@ test('after the last step, an open finding takes the place of “All steps are d
     exercise: { shape: 'cluster', done: 4 },
   };
   await show(done);
-  await send({ kind: 'findings', findings: evaluateNow({ ...done, spec: undefined }, NOW, [tooFewMasters]) });
+  await send({
+    kind: 'findings',
+    findings: evaluateNow(withManualMode({ ...done, spec: undefined }), NOW, [tooFewMasters]),
+  });
   const said = await page.locator('.exercise').textContent();
   expect(said).toContain('No replica can be elected');
   expect(said).not.toContain('All steps are done');

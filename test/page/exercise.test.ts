@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { evaluateRulesWithoutDelay } from '../../src/diagnosis/findings/evaluate-rules';
 import { tooFewMastersRule } from '../../src/diagnosis/findings/outlook/failover-readiness';
+import { withExerciseManualMode } from '../../src/learn/exercises/manual-mode';
 import type { PageSnapshot } from '../../src/protocol';
 import { master, observed, replica, topology } from '../fixtures/offline/observed';
 import { loadAxe, violations } from './axe';
@@ -160,7 +161,9 @@ test('after the last step, an open finding takes the place of “All steps are d
   await show(done);
   await send({
     kind: 'findings',
-    findings: evaluateRulesWithoutDelay({ ...done, spec: undefined }, NOW, [tooFewMastersRule]),
+    findings: evaluateRulesWithoutDelay(withExerciseManualMode({ ...done, spec: undefined }), NOW, [
+      tooFewMastersRule,
+    ]),
   });
   const said = await page.locator('.exercise').textContent();
   expect(said).toContain('No replica can be elected');

@@ -26,13 +26,13 @@ import {
   resolveEndpointAndStartBuiltIn,
 } from './ui/core/docker-contexts';
 import { t } from './ui/core/localize';
-import { ComposeNextStartCache } from './ui/core/next-starts';
+import { ComposeNextStartCache } from './ui/core/next-start-cache';
 import { explainRemoteWindow } from './ui/core/remote-window';
 import { registerReportProvider, showReport } from './ui/core/report-documents';
 import { runCommandReportingErrors } from './ui/core/run-command';
 import { settings } from './ui/core/settings';
 import { showStatusBar } from './ui/core/status-bar';
-import { replaceElementsWithRowIds } from './ui/core/tree/row-loader';
+import { replaceElementsWithRowIds } from './ui/core/tree/tree-row-reloader';
 import { TopologyTreeView } from './ui/core/tree/tree-view';
 import { ActivityStorage } from './ui/dashboard/activity-storage';
 import { createPanelBackends, DashboardPanels } from './ui/dashboard/panels';

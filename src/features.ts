@@ -13,7 +13,7 @@ import { ServerDiscovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
 import { exerciseTrackerOf } from './learn/exercises/exercise-tracker';
 import { ExerciseProgressWriter, listLiveExercises } from './learn/exercises/exercise-volumes';
-import { watchPartitionedWrites } from './topologies/lost-writes/keep-counting';
+import { watchPartitionedWrites } from './topologies/lost-writes/watch-partitioned-writes';
 
 const loadOnDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
 

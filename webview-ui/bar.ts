@@ -15,7 +15,7 @@ import { consoleToggle } from './console/console';
 import { t } from './l10n';
 import { currentSlotMoveDraft, openSlotMoveForm } from './migration/draft';
 import { el, type VNode, type VNodeChild } from './rendering/elements';
-import type { RenderContext } from './state/scene';
+import type { RenderContext } from './state/render-context';
 import { serverVersionsLabel } from './versions';
 import { actionLabel } from './widgets/action-labels';
 import { iconButton, openContextMenu, textButton } from './widgets/controls';

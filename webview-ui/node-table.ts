@@ -5,10 +5,10 @@ import { sourceHasAbility } from '../src/core/model/sources';
 import { lagBytes, nodeAddressOf, observedRole } from '../src/core/model/topology';
 import { formatLocalNumber, localize, t } from './l10n';
 import { el, type VNode } from './rendering/elements';
-import { nodesInDisplayOrder, type RenderContext } from './state/scene';
+import { nodesInDisplayOrder, type RenderContext } from './state/render-context';
 import { serverVersionLabel } from './versions';
 import { copyButton } from './widgets/copy';
-import { statusIcon } from './widgets/marks';
+import { statusIcon } from './widgets/status-icon';
 
 const EMPTY_CELL = '–';
 

@@ -21,6 +21,7 @@ import { drillReportView } from './drill/drill-report';
 import { connectedProgramsSection, programImpactReportView } from './drill/programs';
 import { stateHeader } from './header/header';
 import { setTranslations, t } from './l10n';
+import { loadingPage, renderErrorPage, topologyGonePage } from './message-pages';
 import {
   closeSlotMoveForm,
   currentSlotMoveDraft,
@@ -28,7 +29,6 @@ import {
   reopenSlotMoveForm,
   type SlotMoveDraft,
 } from './migration/draft';
-import { loadingPage, renderErrorPage, topologyGonePage } from './notices';
 import { adoptEmbeddedStyleSheet } from './rendering/adopt-style';
 import { el, type VNodeChild } from './rendering/elements';
 import { markFirstPaint } from './rendering/first-paint';
@@ -40,15 +40,15 @@ import { withShortNodeNames } from './rendering/short-names';
 import { registerToolkit } from './rendering/toolkit';
 import { expandActivityEntry } from './side-panel/activity';
 import { sidePanel } from './side-panel/side-panel';
+import { onThemeChange } from './slots/colors';
 import { countConsoleWrite } from './slots/heat/heat';
-import { onThemeChange } from './slots/tints';
 import { moveRibbonCursorTo } from './slots/view';
 import { diagramActionRow } from './stage-actions';
-import { reportsSuccessfulOperation } from './state/events';
-import { ExtensionCalls } from './state/messages';
+import { reportsSuccessfulOperation } from './state/activity-entries';
+import { ExtensionCalls } from './state/extension-calls';
 import { describeProcessingError, describeRefusedMessage } from './state/refusal';
+import { createRenderContext, type PageActions } from './state/render-context';
 import { RunningActions } from './state/running-actions';
-import { createRenderContext, type PageActions } from './state/scene';
 import { applyMessageToState, LOADING_STATE, type PageState } from './state/state';
 import { ACTIVITY_SIDE_PANEL, readViewState, type ViewState } from './state/view-state';
 import { hasTraffic, throughputChart } from './throughput-chart';

@@ -1,7 +1,7 @@
 import { isReadOnly } from '../src/core/model/sources';
 import { currentStepIndex } from '../src/learn/goals/exercise-steps';
 import { el, type VNodeChild } from './rendering/elements';
-import type { RenderContext } from './state/scene';
+import type { RenderContext } from './state/render-context';
 import { trafficControls } from './traffic';
 
 /** The buttons below the diagram. */

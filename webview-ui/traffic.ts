@@ -2,7 +2,7 @@ import { SAMPLE_KEY_PREFIX } from '../src/core/model/sample-traffic';
 import type { PageTopologyAction } from '../src/protocol';
 import { formatLocalNumber, t } from './l10n';
 import type { VNodeChild } from './rendering/elements';
-import type { RenderContext } from './state/scene';
+import type { RenderContext } from './state/render-context';
 import { textButton } from './widgets/controls';
 
 /** The buttons for sample traffic, as the servers report it: it may come from another window or the command line. */

@@ -22,7 +22,7 @@ import {
   toPublicRepairResult,
   toPublicReshardResult,
   toPublicTopology,
-} from './core/plain-topology';
+} from './core/public-topology';
 import type * as Api from './types';
 
 const operationContextOf = ({

@@ -9,7 +9,7 @@ import { drillReportDocument } from '../drills/drill/drill-reports';
 import { describeFailoverOutcome, proposeFailover } from '../topologies/failover/failover';
 import { proposeReshard } from '../topologies/slots/migration';
 import { describeNextStartForAssistant } from './compose/masked-patch';
-import { toPublicRepairResult } from './core/plain-topology';
+import { toPublicRepairResult } from './core/public-topology';
 import { type AssistantTool, defineToolWithConfirmation } from './core/tool';
 
 /** Promoting a replica after its master is lost is not offered: a person has to weigh what would be lost. */

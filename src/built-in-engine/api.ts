@@ -9,10 +9,10 @@ import { type ContainerManager, networkEndpointFromSettings } from './containers
 import type { EventBus } from './events';
 import type { ExecManager, ExecOptions } from './execs';
 import { API_VERSION, type ApiRequest, type ApiRoute, defineRoute, readJsonBody } from './http';
+import { conflictError, HttpError, unsupportedError } from './http-error';
 import { type ImageManager, imageInspectResponse, imageListItem } from './images';
 import { offsetOfLastLines, sendLog } from './log-file';
 import { gatewayOf, type NetworkCreateOptions, type NetworkManager, type NetworkRecord } from './networks';
-import { conflictError, HttpError, unsupportedError } from './refusal';
 import { type VolumeManager, volumeInspectResponse } from './volumes';
 
 export interface EngineServices {

@@ -4,8 +4,8 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { HttpError, notFoundError } from './http-error';
 import { hasRootPrivileges, IMAGE_SERVER_UID } from './programs';
-import { HttpError, notFoundError } from './refusal';
 import { hostPathOf } from './root-folder';
 
 /** Without root, everything unpacked belongs to the current user. */

@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
+import { HttpError, unsupportedError } from './http-error';
 import type { ImageConfig } from './image-config';
-import { HttpError, unsupportedError } from './refusal';
 
 export interface VolumeMount {
   readonly name: string;

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { HostConfig } from 'dockerode';
 import type { ContainerConfig, VolumeMount } from './container-options';
+import { conflictError, HttpError } from './http-error';
 import {
   type ContainerOutputFiles,
   type ContainerProcesses,
@@ -16,7 +17,6 @@ import {
 import { killOthersInSession, sessionCpuTimeNs, signalMainProcess, signalSession } from './processes';
 import { type PublishedPortBinding, publishPorts } from './published-ports';
 import { writeRecordFile } from './records';
-import { conflictError, HttpError } from './refusal';
 import { containerHasProgram, hostPathOf, resolveContainerUser } from './root-folder';
 import { writeServerAddress } from './server-address';
 

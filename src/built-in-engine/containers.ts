@@ -12,11 +12,11 @@ import {
 } from './container';
 import { assertOptionsSupported, mergeContainerConfig, volumeMountsOf } from './container-options';
 import type { EventBus } from './events';
+import { conflictError, HttpError, notFoundError, unsupportedError } from './http-error';
 import type { ImageManager } from './images';
 import { findFreeAddress, type NetworkManager } from './networks';
 import { parsePortBindings } from './published-ports';
 import { newDockerId, readRecordFiles } from './records';
-import { conflictError, HttpError, notFoundError, unsupportedError } from './refusal';
 import { createContainerRoot, hostPathOf } from './root-folder';
 import type { VolumeManager } from './volumes';
 

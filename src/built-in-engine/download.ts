@@ -2,7 +2,7 @@ import { get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
-import { HttpError } from './refusal';
+import { HttpError } from './http-error';
 
 type Headers = Readonly<Record<string, string>>;
 

@@ -2,11 +2,11 @@ import { constants } from 'node:os';
 import { finished } from 'node:stream/promises';
 import type { EngineContainer } from './container';
 import { createFramingStream, type HijackedConnection, toDockerStreamFrame } from './http';
+import { conflictError, HttpError, notFoundError } from './http-error';
 import { launchExec } from './launch';
 import { findChildTerminal } from './processes';
 import { runHostProgram } from './programs';
 import { newDockerId } from './records';
-import { conflictError, HttpError, notFoundError } from './refusal';
 
 export interface ExecOptions {
   readonly Cmd: readonly string[];

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import { type Duplex, Readable, Transform, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { HttpError, unsupportedError } from './refusal';
+import { HttpError, unsupportedError } from './http-error';
 
 /** A connection taken over as a program's input and output. */
 export interface HijackedConnection {

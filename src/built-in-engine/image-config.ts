@@ -1,4 +1,4 @@
-import { unsupportedError } from './refusal';
+import { unsupportedError } from './http-error';
 
 /** How an image is run, in the field names of Docker's API. */
 export interface ImageConfig {

@@ -21,11 +21,11 @@ import { ContainerManager } from './containers';
 import { EventBus } from './events';
 import { ExecManager } from './execs';
 import { type ApiRoute, createApiServer, defineRoute } from './http';
+import { HttpError } from './http-error';
 import { ImageManager } from './images';
 import { assertHostProgramsInstalled } from './launch';
 import { NetworkManager } from './networks';
 import { requireHostProgramPath } from './programs';
-import { HttpError } from './refusal';
 import { VolumeManager } from './volumes';
 
 /** `main FOLDER`: runs an engine that keeps its state and its socket, `engine.sock`, in that folder. */

@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { conflictError, HttpError, notFoundError, unsupportedError } from './http-error';
 import { newDockerId, readRecordFiles, writeRecordFile } from './records';
-import { conflictError, HttpError, notFoundError, unsupportedError } from './refusal';
 
 export interface NetworkRecord {
   readonly id: string;

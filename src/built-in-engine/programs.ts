@@ -3,7 +3,7 @@ import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { unsupportedError } from './refusal';
+import { unsupportedError } from './http-error';
 
 /**
  * Whether we can give files to other users, change a program's root directory and create device files. That takes root,

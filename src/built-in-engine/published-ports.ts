@@ -1,6 +1,6 @@
 import { connect, createServer, type Server } from 'node:net';
 import type { HostConfig } from 'dockerode';
-import { HttpError, unsupportedError } from './refusal';
+import { HttpError, unsupportedError } from './http-error';
 
 export interface PublishedPortBinding {
   readonly inside: number;

@@ -5,8 +5,8 @@ import { Transform } from 'node:stream';
 import { buffer, json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { getFollowingRedirects, isLocalHost } from './download';
+import { HttpError, notFoundError } from './http-error';
 import type { ImageConfig } from './image-config';
-import { HttpError, notFoundError } from './refusal';
 
 /** Reports the progress of a pull, in Docker's format. */
 export type PullProgressListener = (line: {

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { HttpError } from './http-error';
 import { hasRootPrivileges, isExecutable, runHostProgram } from './programs';
-import { HttpError } from './refusal';
 
 /** Folders that programs write to: each container has its own copy. The rest is hard links to the image's files. */
 const WRITABLE_FOLDERS = ['data', 'etc', 'home', 'media', 'mnt', 'root', 'run', 'srv', 'tmp', 'var'];

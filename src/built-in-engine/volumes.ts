@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { HttpError, notFoundError } from './http-error';
 import { readRecordFiles, writeRecordFile } from './records';
-import { HttpError, notFoundError } from './refusal';
 
 export interface VolumeRecord {
   readonly name: string;

@@ -8,7 +8,7 @@ import type { Finding } from './model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
 import type { Text } from './model/text';
 import type { EngineMonitor } from './monitor/engine-monitor';
-import type { Diagnoser } from './monitor/roles';
+import type { Diagnoser } from './monitor/monitor-interfaces';
 import type { EngineSessions } from './sessions/engine-sessions';
 import type { TopologyLocks } from './sessions/topology-locks';
 

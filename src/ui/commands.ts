@@ -14,7 +14,7 @@ import {
 } from './core/engines';
 import { setRegistryPrefixCommand } from './core/registry-prefix';
 import { addServersCommand, removeServersCommand } from './diagnosis/addresses';
-import { groupDiscoveredServersCommand } from './diagnosis/belongs-to';
+import { groupDiscoveredServersCommand } from './diagnosis/group-servers-command';
 import { addFromKubernetesCommand } from './diagnosis/kubernetes';
 import { copyDiagnosisCommand, repairFindingCommand, verifyTopologyCommand } from './diagnosis/repair';
 import { explainHowBuiltCommand, saveTopologyReportCommand } from './diagnosis/report';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import type { toPublicFinding, toPublicTopology } from '../../src/api/core/plain-topology';
+import type { toPublicFinding, toPublicTopology } from '../../src/api/core/public-topology';
 import { projectDir } from '../lab/paths';
 import { run, tryRun } from '../lab/run';
 import { uniqueName } from '../lab/run-record';

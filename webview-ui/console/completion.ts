@@ -1,7 +1,7 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { type NodeCompletion, nodeCompletions } from '../../src/learn/console/addresses';
 import { completeCommandName, findServerCommandInfo } from '../../src/learn/console/command-list';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { announceToScreenReader } from './announce';
 
 /** How many completions are listed. */

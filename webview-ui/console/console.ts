@@ -4,7 +4,7 @@ import { hasContainer } from '../../src/core/model/topology';
 import { nodeNamesById } from '../../src/learn/console/annotate';
 import { localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { iconButton, textButton } from '../widgets/controls';
 import { announceToScreenReader } from './announce';
 import { completeConsoleInput, completionHint } from './completion';

@@ -2,7 +2,7 @@ import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import type { KeyRoute, KeyRouteStop } from '../../src/learn/console/entry';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 
 function keyStatusLabel(status: KeyRouteStop['seen']): string {
   switch (status) {

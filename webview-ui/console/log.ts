@@ -4,7 +4,7 @@ import { type ConsoleEntry, type ConsoleNote, consolePromptOf } from '../../src/
 import { localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { memoizeLast, memoizeLastByKey } from '../rendering/memo';
-import type { PageActions } from '../state/scene';
+import type { PageActions } from '../state/render-context';
 import { icon } from '../widgets/icons';
 import { focusConsole } from './fields';
 import { describeKeyPath } from './key-path';

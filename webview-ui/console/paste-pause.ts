@@ -2,7 +2,7 @@ import { maskSecrets } from '../../src/core/model/mask';
 import type { PastePause, PastePauseState } from '../../src/learn/paste/pauses';
 import { localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { actionLabel } from '../widgets/action-labels';
 import { pasteActionButton, pasteNodeSelect } from './paste-controls';
 import type { PasteReview } from './pasted-text';

@@ -15,7 +15,7 @@ import type { PlannedPasteCommand } from '../../src/learn/paste/plan-paste';
 import { joinNames, localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { memoizeLast } from '../rendering/memo';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { followLatestConsoleEntry } from './log';
 import { pasteActionButton, pasteNodeSelect } from './paste-controls';
 import { multipleMastersWarning, pastePauseDescription, pastePausePanel } from './paste-pause';

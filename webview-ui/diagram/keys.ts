@@ -1,4 +1,4 @@
-import type { PageActions } from '../state/scene';
+import type { PageActions } from '../state/render-context';
 
 type Box = Pick<DOMRect, 'left' | 'top' | 'width' | 'height'>;
 

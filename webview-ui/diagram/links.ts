@@ -2,8 +2,8 @@ import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { masterOf, type Shard, shardMasterOf } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
-import { isShownAsDown } from './node-mark';
+import type { RenderContext } from '../state/render-context';
+import { isShownAsDown } from './node-icons';
 
 /** Duration of the dashes' animation, s: the more bytes, the faster, up to what the eye can follow. */
 const dashAnimationSeconds = (bytesPerSecond: number): number =>

@@ -13,12 +13,12 @@ import { keyPathBadge } from '../console/key-path';
 import { formatLocalNumber, localize, t } from '../l10n';
 import { currentSlotMovePlan } from '../migration/draft';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { nodeSparkline } from '../throughput-chart';
 import { iconButton, openContextMenu, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { healthLevelName } from '../widgets/marks';
-import { consoleNodeIndicator, isShownAsDown, isStoppedWithTopology, nodeStateIcon } from './node-mark';
+import { healthLevelName } from '../widgets/status-icon';
+import { consoleNodeIndicator, isShownAsDown, isStoppedWithTopology, nodeStateIcon } from './node-icons';
 
 /**
  * A node's card. Clicking it shows the node's details; its context menu has the node's actions.

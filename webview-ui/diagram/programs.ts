@@ -1,13 +1,13 @@
 import { isBeingDemotedBySentinels } from '../../src/core/model/health/node-health';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
-import type { ProgramNodeUsage } from '../../src/drills/programs/forwarded/program-positions';
+import type { ProgramNodeUsage } from '../../src/drills/programs/forwarded/program-node-usage';
 import { programSentenceSubject } from '../../src/drills/programs/program-impact';
 import { localize, t } from '../l10n';
 import { el, svg, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
-import { statusIcon } from '../widgets/marks';
-import { withUnbreakableNames } from '../widgets/whole-names';
+import type { RenderContext } from '../state/render-context';
+import { statusIcon } from '../widgets/status-icon';
+import { withUnbreakableNames } from '../widgets/unbreakable-names';
 
 /** The report has all programs. */
 const MAX_CARDS = 3;

@@ -3,7 +3,7 @@ import { findNodeAt } from '../../src/core/model/topology';
 import { t } from '../l10n';
 import { el, svg, type VNode, type VNodeChild } from '../rendering/elements';
 import { observedHeightOf } from '../rendering/measure';
-import { nodesInDisplayOrder, type RenderContext } from '../state/scene';
+import { nodesInDisplayOrder, type RenderContext } from '../state/render-context';
 import { nodeCard } from './node-card';
 import { shardNodeCards } from './shard';
 

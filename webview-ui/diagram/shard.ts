@@ -2,7 +2,7 @@ import { isOrphanedReplica, replicaChainDepths } from '../../src/core/model/heal
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { observedRole, type Shard, shardMasterOf } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { replicationArrows } from './links';
 import { nodeCard } from './node-card';
 

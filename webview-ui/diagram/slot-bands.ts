@@ -1,7 +1,7 @@
 import type { SlotMove } from '../../src/core/model/slots/migration-progress';
 import { svg, type VNode } from '../rendering/elements';
+import { shardColorClass } from '../slots/colors';
 import type { SlotRun } from '../slots/owners';
-import { shardColorClass } from '../slots/tints';
 import { ribbonView } from '../slots/view';
 
 /** px */

@@ -5,10 +5,10 @@ import { type Shard, shardNodesOf } from '../../src/core/model/topology';
 import { formatLocalNumber, localize, t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 import { memoizeLastByKey } from '../rendering/memo';
-import type { PageActions, RenderContext } from '../state/scene';
+import type { PageActions, RenderContext } from '../state/render-context';
 import { icon } from '../widgets/icons';
-import { healthLevelName } from '../widgets/marks';
-import { consoleNodeIndicator } from './node-mark';
+import { healthLevelName } from '../widgets/status-icon';
+import { consoleNodeIndicator } from './node-icons';
 
 /** Many shards: one tile for each, colored by load. Details are in the side panel and in the table. */
 export function shardTiles(context: RenderContext): VNode {

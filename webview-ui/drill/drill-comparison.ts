@@ -9,7 +9,7 @@ import { localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { memoizeLast } from '../rendering/memo';
 import { formatLocalDateTime } from '../side-panel/activity';
-import type { PageActions } from '../state/scene';
+import type { PageActions } from '../state/render-context';
 import { sectionHeading, textButton } from '../widgets/controls';
 import { comparableProgramTracks, comparableWriteCharts } from './drill-charts';
 

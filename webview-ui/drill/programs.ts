@@ -15,10 +15,10 @@ import { summarizePrograms } from '../../src/drills/programs/programs-outcome';
 import { formatLocalNumber, formatTimeOfDay, joinNames, localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { runningActionNote } from '../side-panel/side-panel';
-import type { PageActions, RenderContext } from '../state/scene';
+import type { PageActions, RenderContext } from '../state/render-context';
 import { sectionHeading } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
-import { statusIcon } from '../widgets/marks';
+import { statusIcon } from '../widgets/status-icon';
 import { reportBar } from './report-bar';
 
 const LEVEL_BY_VERDICT = { failed: 'error', unknown: 'warning', survived: 'ok' } as const;

@@ -2,7 +2,7 @@ import type { DrillReportAction } from '../../src/protocol';
 import { t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { formatLocalDateTime } from '../side-panel/activity';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { actionLabel } from '../widgets/action-labels';
 import { iconButton, textButton } from '../widgets/controls';
 

@@ -5,9 +5,9 @@ import { authoritativeMaster } from '../../src/core/model/topology';
 import { findClientLocationToWarnAbout } from '../../src/diagnosis/client-access/client-access';
 import { t } from '../l10n';
 import { el, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { copyButton } from '../widgets/copy';
-import { statusIcon } from '../widgets/marks';
+import { statusIcon } from '../widgets/status-icon';
 
 /** Under sentinels, clients are not given the master's address, which the next failover breaks. */
 function clientEntryNodes({ snapshot, structure }: RenderContext): readonly (NodeSnapshot | undefined)[] {

@@ -2,7 +2,7 @@ import type { DrillStage, RunningDrill } from '../../src/drills/drill/running-dr
 import { faultTextsOf } from '../../src/drills/faults/faults';
 import { localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { type HeaderContent, labeledTextCells } from './parts';

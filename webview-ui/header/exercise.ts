@@ -8,7 +8,7 @@ import {
   describeExerciseProgress,
 } from '../../src/learn/goals/exercise-steps';
 import { localize, t } from '../l10n';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 
 /** The header's sentence during an exercise; undefined if there is none, or if only the header tells of a problem. */
 export function exerciseHeadline({ snapshot, health, findings }: RenderContext): string | undefined {

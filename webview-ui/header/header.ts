@@ -28,8 +28,8 @@ import {
 import { migrationHeader } from '../migration/progress';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';
-import { findRecentFailover } from '../state/events';
-import type { RenderContext } from '../state/scene';
+import { findRecentFailover } from '../state/activity-entries';
+import type { RenderContext } from '../state/render-context';
 import { totalCommandsSparkline } from '../throughput-chart';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';

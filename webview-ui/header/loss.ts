@@ -1,9 +1,9 @@
 import { formatTimeOfDay, localize, localizeAndJoin, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { textButton } from '../widgets/controls';
 import { dataLossActions } from '../widgets/loss-actions';
-import { withUnbreakableNames } from '../widgets/whole-names';
+import { withUnbreakableNames } from '../widgets/unbreakable-names';
 
 /**
  * The losses of data that the user has not dismissed. A certain loss comes before later ones that are only suspected.

@@ -7,7 +7,7 @@ import type { ObservedPartition } from '../../src/core/model/health/sides';
 import { formatTimeOfDay, localize, localizeDuration, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { type HeaderContent, labeledTextCells } from './parts';
 
 /** @param healButton the button that ends the partition */

@@ -1,6 +1,6 @@
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import type { IconName } from '../widgets/icons';
-import { withUnbreakableNames } from '../widgets/whole-names';
+import { withUnbreakableNames } from '../widgets/unbreakable-names';
 
 /** The topology's overall state. `outage`: clients are affected, the only reason for a red header. */
 export type HeaderTone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';

@@ -9,7 +9,7 @@ import {
   planSlotMoves,
 } from '../../src/topologies/slots/plans/plan-migration';
 import { formatLocalNumber, t } from '../l10n';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 
 /**
  * The user's input, exactly as typed. For fields that are undefined, the functions below pick a value. VS Code keeps it

@@ -7,9 +7,9 @@ import type {
 import type { PageCallResult } from '../../src/protocol';
 import { formatLocalNumber, localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { PageActions } from '../state/scene';
+import type { PageActions } from '../state/render-context';
 import { textButton } from '../widgets/controls';
-import { statusIcon } from '../widgets/marks';
+import { statusIcon } from '../widgets/status-icon';
 import type { SlotMoveDraft } from './draft';
 import { radioGroup } from './fields';
 

@@ -5,7 +5,7 @@ import type { MigrationStatus, PageMigrationAction } from '../../src/protocol';
 import { type HeaderContent, labeledTextCells, labeledValueCell } from '../header/parts';
 import { formatLocalNumber, localize, localizeDuration, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { PageActions, RenderContext } from '../state/scene';
+import type { PageActions, RenderContext } from '../state/render-context';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { closeSlotMoveForm, type SlotMoveDraft } from './draft';

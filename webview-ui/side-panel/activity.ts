@@ -13,14 +13,14 @@ import { formatLocalNumber, localize, t } from '../l10n';
 import { runningMigrationItem } from '../migration/progress';
 import { el, screenReaderOnly, type VNode, type VNodeChild } from '../rendering/elements';
 import { memoizeLast } from '../rendering/memo';
-import { findRecentFailover } from '../state/events';
-import type { PageActions, RenderContext } from '../state/scene';
+import { findRecentFailover } from '../state/activity-entries';
+import type { PageActions, RenderContext } from '../state/render-context';
 import { iconButton, sectionHeading } from '../widgets/controls';
 import { copyButton, copyButtonState } from '../widgets/copy';
 import { activityEntryIcon } from '../widgets/entry-icon';
 import { icon } from '../widgets/icons';
 import { dataLossActions } from '../widgets/loss-actions';
-import { withUnbreakableNames } from '../widgets/whole-names';
+import { withUnbreakableNames } from '../widgets/unbreakable-names';
 import { hasRoomBelowDiagram, placeBelowDiagram } from './below';
 
 const FILTERS = ['all', 'failovers', 'engine', 'sentinels', 'roles', 'mine'] as const;

@@ -1,6 +1,6 @@
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { observedHeightOf } from '../rendering/measure';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 
 /** In a narrower page, there is hardly more room below the diagram than beside it, px. */
 const MIN_PAGE_WIDTH = 920;

@@ -9,8 +9,8 @@ import {
 import { localize, t } from '../l10n';
 import { radioGroup } from '../migration/fields';
 import { el, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
-import { statusIcon } from '../widgets/marks';
+import type { RenderContext } from '../state/render-context';
+import { statusIcon } from '../widgets/status-icon';
 
 /** Where the user has said that their client runs. */
 let chosenLocation: ClientOrigin | undefined;

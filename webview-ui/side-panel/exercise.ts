@@ -5,14 +5,14 @@ import { currentStepPhaseOf, exercisePlanOf } from '../../src/learn/exercises/pl
 import { builtInStepsOf, currentBuiltInStep, currentStepIndex } from '../../src/learn/goals/exercise-steps';
 import { t } from '../l10n';
 import { el, screenReaderOnly, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { actionLabel } from '../widgets/action-labels';
 import { iconButton, sectionHeading, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
+import { builtInStepContent, findingNotices } from './built-in-step';
 import { completedStepResult, planStepContent } from './plan-step';
 import { exerciseActionButton, exerciseStepHelp, isTopologyBusy } from './step-help';
 import { exerciseParagraph, localizeExerciseText } from './step-text';
-import { builtInStepContent, findingNotices } from './wiring-step';
 
 /** How many steps were done when the panel was last drawn, and the steps whose results are open. */
 let panelState = { done: -1, expandedSteps: new Set<number>() };

@@ -12,7 +12,7 @@ import { getOrCreate, groupBy } from '../../src/core/model/util/collections';
 import { formatLocalNumber, localize, t } from '../l10n';
 import { withoutMigrationFindings } from '../migration/open-slots';
 import { el, screenReaderOnly, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { ACTIVITY_SIDE_PANEL } from '../state/view-state';
 import { iconButton, sectionHeading, textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';

@@ -1,9 +1,9 @@
-import type { SeriesPoint, TimeSeriesBuffer } from '../../src/core/monitor/history/ring-buffer';
+import type { SeriesPoint, TimeSeriesBuffer } from '../../src/core/monitor/history/time-series-buffer';
 import { t } from '../l10n';
 import { drawWhenVisible } from '../rendering/draw-when-visible';
 import { el, type VNode } from '../rendering/elements';
 import { observedWidthOf } from '../rendering/measure';
-import { readCanvasPalette, themeRevision } from '../slots/tints';
+import { readCanvasPalette, themeRevision } from '../slots/colors';
 
 /** Time span of a curve, ms. */
 export const LAG_CHART_SPAN_MS = 300_000;

@@ -2,7 +2,7 @@ import { describeNextStartObstacle, describeUncheckedInNextStart } from '../../s
 import type { NextStartProblem } from '../../src/core/model/observed/next-start';
 import { localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 

@@ -1,7 +1,7 @@
 import type { PageCallResult, PageNodeDetails } from '../../src/protocol';
 import { t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { PageActions } from '../state/scene';
+import type { PageActions } from '../state/render-context';
 import type { NodeFact } from './sentinel-views';
 
 /** The reply for the node whose details were unfolded last; without one while it is on its way. */

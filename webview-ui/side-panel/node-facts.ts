@@ -11,10 +11,10 @@ import { text } from '../../src/core/model/text';
 import { lagBytes, masterOf, nodeAddressOf, replicaEntryOnMaster } from '../../src/core/model/topology';
 import { formatLocalNumber, formatTimeOfDay, localizeAndJoin, t } from '../l10n';
 import { nodeRoleLabel, nodeStateLabel } from '../node-table';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { serverVersionLabel } from '../versions';
-import { masterReplicationStats, replicaLagStats } from './replication-figures';
 import { describeFormerReplicationId, shortReplicationId } from './replication-ids';
+import { masterReplicationStats, replicaLagStats } from './replication-stats';
 import { type NodeFact, sentinelFacts } from './sentinel-views';
 
 type DataNodeAnswer = Extract<NodeAnswer, { kind: 'data' }>;

@@ -12,18 +12,18 @@ import { shardNodeCards } from '../diagram/shard';
 import { t } from '../l10n';
 import { nodeRoleLabel } from '../node-table';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { ACTIVITY_SIDE_PANEL } from '../state/view-state';
 import { actionLabel } from '../widgets/action-labels';
 import { iconButton, openContextMenu, sectionHeading, textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
 import type { IconName } from '../widgets/icons';
-import { statusIcon } from '../widgets/marks';
+import { statusIcon } from '../widgets/status-icon';
 import { nodeActivitySection } from './activity';
 import { lagChart } from './lag-chart';
 import { moreNodeDetails, nodeFactList } from './node-details';
 import { nodeFacts } from './node-facts';
-import { masterReplicationStats } from './replication-figures';
+import { masterReplicationStats } from './replication-stats';
 
 const ICON_BY_ACTION = {
   openCli: 'terminal',

@@ -7,10 +7,10 @@ import {
 import { currentStepPhaseOf, recordedRepliesOfStep } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { withUnbreakableNames } from '../widgets/whole-names';
+import { withUnbreakableNames } from '../widgets/unbreakable-names';
 import { isTopologyBusy } from './step-help';
 import { exerciseActionItem, exerciseParagraph, localizeExerciseText } from './step-text';
 

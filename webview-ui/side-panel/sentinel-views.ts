@@ -1,7 +1,7 @@
 import type { NodeSnapshot, SentinelView } from '../../src/core/model/snapshot';
 import { findNodeAt } from '../../src/core/model/topology';
 import { formatLocalNumber, t } from '../l10n';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 
 /** A fact about a node, as the side panel lists them. */
 export interface NodeFact {

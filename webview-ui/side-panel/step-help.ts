@@ -9,7 +9,7 @@ import { currentBuiltInStep, currentStepOffersSolution } from '../../src/learn/g
 import type { PageTopologyAction } from '../../src/protocol';
 import { t } from '../l10n';
 import { el, type VNode, type VNodeChild } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';

@@ -8,8 +8,8 @@ import { exerciseNotesOfKind } from '../../src/core/stored/exercise-progress';
 import { fillExercisePlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
 import { joinNames, localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { RenderContext } from '../state/scene';
-import { withUnbreakableNames } from '../widgets/whole-names';
+import type { RenderContext } from '../state/render-context';
+import { withUnbreakableNames } from '../widgets/unbreakable-names';
 
 /** A text of the plan, in the user's language and with the names of the nodes. */
 export const localizeExerciseText = ({ snapshot }: RenderContext, planText: LocalizedString): string =>

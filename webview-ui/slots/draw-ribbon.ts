@@ -1,8 +1,8 @@
 import { intersectSlots, SLOT_COUNT, type SlotRange, subtractSlots } from '../../src/core/model/slot-ranges';
 import { observedWidthOf } from '../rendering/measure';
+import { type CanvasPalette, readCanvasPalette, themeRevision } from './colors';
 import { slotRunLabel } from './labels';
 import type { SlotRun } from './owners';
-import { type CanvasPalette, readCanvasPalette, themeRevision } from './tints';
 import { ribbonView } from './view';
 import type { SlotWindow } from './window';
 

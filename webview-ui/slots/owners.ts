@@ -5,7 +5,7 @@ import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { shardMasterOf } from '../../src/core/model/topology';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 
 /** `unassigned`: not served, but no error, because assigning them is a step of an exercise or an operation. */
 export type SlotRunState = 'unassigned' | 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';

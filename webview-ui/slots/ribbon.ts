@@ -4,7 +4,7 @@ import { UNKNOWN_SLOT_VALUE } from '../../src/core/model/slots/slot-stats';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { observedWidthOf } from '../rendering/measure';
-import type { RenderContext } from '../state/scene';
+import type { RenderContext } from '../state/render-context';
 import { announceSlot } from './announcement';
 import { onRibbonDrag, onRibbonPress, onRibbonRelease, slotUnderPointer } from './drag';
 import { drawSlotRibbon } from './draw-ribbon';

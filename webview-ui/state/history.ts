@@ -4,7 +4,7 @@ import {
   type HistorySeriesByNode,
   type HistorySeriesName,
 } from '../../src/core/monitor/history/replication-history';
-import { TimeSeriesBuffer } from '../../src/core/monitor/history/ring-buffer';
+import { TimeSeriesBuffer } from '../../src/core/monitor/history/time-series-buffer';
 
 /** The last five minutes of every node. Modified in place, because copying it every second would be wasteful. */
 export class NodeMetricsHistory {

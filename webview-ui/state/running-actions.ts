@@ -1,5 +1,5 @@
 import type { PageCall, PageCallResult, PageCommandCall } from '../../src/protocol';
-import type { SilenceListener } from './messages';
+import type { SilenceListener } from './extension-calls';
 
 /** The latest action on a node, the topology or a report, while it is running or if it failed. */
 export type RunningAction =

@@ -15,7 +15,7 @@ import type {
   PageUpdate,
   UpdatedNode,
 } from '../../src/protocol';
-import { type ActivityEntries, applyActivityChange, sortActivityNewestFirst } from './events';
+import { type ActivityEntries, applyActivityChange, sortActivityNewestFirst } from './activity-entries';
 import { NodeMetricsHistory } from './history';
 
 /** The page's data. Together with the view state and the running actions, it determines everything shown. */

@@ -1,6 +1,6 @@
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import { backupNameOf } from '../../src/core/model/losses/data-loss';
-import type { PageActions } from '../state/scene';
+import type { PageActions } from '../state/render-context';
 import { actionLabel } from './action-labels';
 
 interface LossAction {

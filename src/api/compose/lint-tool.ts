@@ -2,7 +2,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { lintToJson } from '../../compose/lint/lint-json';
 import { planLintFixes } from '../../compose/lint/lint-run';
 import { describeUnknownRule } from '../../compose/lint/unknown-rule';
-import { patchNeedsBackup } from '../../compose/projects/keep-data';
+import { patchNeedsBackup } from '../../compose/projects/write-after-backups';
 import { isLintRule } from '../../compose/rules';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';

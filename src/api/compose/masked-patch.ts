@@ -1,5 +1,5 @@
-import { patchNeedsBackup } from '../../compose/projects/keep-data';
 import { nextStartMarkdown } from '../../compose/projects/next-start-json';
+import { patchNeedsBackup } from '../../compose/projects/write-after-backups';
 import type { Application } from '../../core/application';
 import { SECRET_MASK } from '../../core/model/mask';
 import type { NextStartPrediction } from '../../core/model/observed/next-start';

@@ -8,7 +8,7 @@ import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report
 import { type PodQuery, PodTopologies } from '../../diagnosis/watch/watch-pods';
 import { interruptedDrillRemarks, readTopology } from '../../topologies/find-topologies';
 import { describeNextStartForAssistant } from '../compose/masked-patch';
-import { toPublicManagedFlag } from '../core/plain-topology';
+import { toPublicManagedFlag } from '../core/public-topology';
 import { type AssistantTool, defineReadOnlyTool } from '../core/tool';
 import type { ToolInput } from '../core/tool-inputs';
 import { connectionGuideMarkdown } from '../topologies/connection-lines';

@@ -1,5 +1,5 @@
-import { projectEngineAccessOf, writeAfterBackups } from '../../compose/projects/keep-data';
 import { nextStartToJson } from '../../compose/projects/next-start-json';
+import { projectEngineAccessOf, writeAfterBackups } from '../../compose/projects/write-after-backups';
 import { assertPatchInputsUnchanged, writeComposePatch } from '../../compose/projects/write-patch';
 import { Cancelled, Failure, formatFailure } from '../../core/model/failure';
 import type { ComposePatch, NextStartPrediction } from '../../core/model/observed/next-start';

@@ -10,7 +10,7 @@ import {
   withSuggestedFixScope,
   writeLintFixes,
 } from '../../compose/lint/lint-run';
-import type { ProjectEngineAccess } from '../../compose/projects/keep-data';
+import type { ProjectEngineAccess } from '../../compose/projects/write-after-backups';
 import type { ClosableApplication } from '../../core/application';
 import { mayEngineExistAt, resolveEngineEndpoint } from '../../core/docker/endpoint';
 import type { Engine } from '../../core/docker/engine';
@@ -205,7 +205,7 @@ class LazyLintEngine implements ProjectEngineAccess {
     const setting = this.options.engine ?? '';
     const endpoint = await resolveEngineEndpoint({ setting, env: process.env, home: homedir() });
     if (!(await mayEngineExistAt(endpoint))) return undefined;
-    const { openEngine } = await import('../../compose/projects/keep-data');
+    const { openEngine } = await import('../../compose/projects/write-after-backups');
     this.#engine = await openEngine(endpoint, this.#closeController.signal);
     return this.#engine;
   }

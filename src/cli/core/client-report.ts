@@ -10,9 +10,9 @@ import {
 } from '../../drills/programs/advice/program-advice';
 import { programImpactTable } from '../../drills/programs/program-impact';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
+import { toPublicProgramResults } from './drill-json';
 import type { CliInvocation } from './invocation';
 import { renderForCli } from './output';
-import { toPublicProgramResults } from './plain-drill';
 import { wrapCode, wrapText } from './wrap-lines';
 
 export interface ClientReportOptions {

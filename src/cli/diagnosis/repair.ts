@@ -4,7 +4,7 @@ import {
   toPublicFailoverConditions,
   toPublicFinding,
   toPublicRepairResult,
-} from '../../api/core/plain-topology';
+} from '../../api/core/public-topology';
 import { conditionLeftByRepair } from '../../core/model/conditions';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';

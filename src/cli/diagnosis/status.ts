@@ -1,12 +1,12 @@
 import { type Command, Option } from 'commander';
-import { toPublicDataLoss } from '../../api/core/plain-loss';
+import { toPublicDataLoss } from '../../api/core/public-data-loss';
 import {
   toPublicCheckGaps,
   toPublicClientAccess,
   toPublicFailoverConditions,
   toPublicFinding,
   toPublicTopology,
-} from '../../api/core/plain-topology';
+} from '../../api/core/public-topology';
 import { predictNextStart } from '../../compose/projects/next-start';
 import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { CLIENT_ORIGINS, type ClientOrigin } from '../../core/model/observed/client-access';

@@ -22,8 +22,8 @@ import {
   wasProgramActive,
 } from '../../drills/programs/program-impact';
 import { unwrappedProgramAdviceLines } from '../core/client-report';
+import { programLabel } from '../core/drill-json';
 import { renderForCli } from '../core/output';
-import { programLabel } from '../core/plain-drill';
 import { isRandomTopologyName } from '../topologies/arguments/spec-options';
 import { junitXml } from './junit';
 

@@ -18,8 +18,8 @@ import {
   programEvidenceLines,
   programVerdictLines,
 } from '../core/client-report';
+import { programLabel } from '../core/drill-json';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { programLabel } from '../core/plain-drill';
 import { wrapText } from '../core/wrap-lines';
 import { type DrillExpectation, scriptEffectLines } from './drill-expectations';
 

@@ -10,10 +10,10 @@ import type { DrillTimeOptions } from '../../drills/drill/with-programs/drill-pr
 import { DEFAULT_HOLD_DURATION_MS, holdMsIncludingWatch } from '../../drills/faults/fault-options';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import { unwrappedProgramAdviceLines } from '../core/client-report';
+import { toPublicDrillResult, toPublicProgramResults } from '../core/drill-json';
 import { writeTextFile } from '../core/files';
 import type { CliInvocation } from '../core/invocation';
 import { renderForCli } from '../core/output';
-import { toPublicDrillResult, toPublicProgramResults } from '../core/plain-drill';
 import { isRandomTopologyName } from '../topologies/arguments/spec-options';
 import {
   type DrillExpectation,

@@ -16,8 +16,8 @@ import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import type { ClusterCheckFinding } from '../library-types';
 import { type ProgramOutputOptions, runProgramInForeground } from '../user-program/run-program';
 import { type SpringOptions, withSpringVariables } from '../user-program/spring-variables';
+import { CLUSTER_CHECK_TITLE, toPublicClusterCheck } from './cluster-check-json';
 import { type JunitCase, junitXml } from './junit';
-import { CLUSTER_CHECK_TITLE, toPublicClusterCheck } from './plain-cluster-check';
 
 export interface ClusterCheckRequest extends SpringOptions, ProgramOutputOptions {
   readonly spec: Spec;

@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isRedisCommandName } from '../../core/redis/open-client';
 import { selectNode } from '../../core/select-node';
-import { type RedisCliRun, runKeepingTopologyOnWrite } from '../../learn/redis-cli/on-leftover';
+import { type RedisCliRun, runKeepingTopologyOnWrite } from '../../learn/redis-cli/keep-topology-on-write';
 import { cliLoginOf, runRedisCli } from '../../learn/redis-cli/redis-cli';
 import { RedisCliTerminalSession } from '../../learn/redis-cli/session';
 import { hasTopology } from '../../topologies/find-topologies';

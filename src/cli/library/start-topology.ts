@@ -1,4 +1,4 @@
-import { toPublicReshardResult, toPublicTopology } from '../../api/core/plain-topology';
+import { toPublicReshardResult, toPublicTopology } from '../../api/core/public-topology';
 import type { ClosableApplication } from '../../core/application';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import { renderMarkdown } from '../../core/document';
@@ -49,10 +49,10 @@ import { creationWarnings, swarmWarnings, withAuthForPassword } from '../../topo
 import { failureMessageForApiCallers, translateForCli } from '../core/advice';
 import { createApplication } from '../core/application';
 import { createDebugLog } from '../core/debug-log';
+import { toPublicDrillResult } from '../core/drill-json';
 import { renderForCli } from '../core/output';
-import { toPublicDrillResult } from '../core/plain-drill';
 import { loadAcceptedFindings } from '../diagnosis/accepted-findings';
-import { CLUSTER_CHECK_TITLE, toPublicClusterCheck } from '../drills/plain-cluster-check';
+import { CLUSTER_CHECK_TITLE, toPublicClusterCheck } from '../drills/cluster-check-json';
 import type {
   ChangeOptions,
   ClusterCheckOptions,

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { toPublicTopology } from '../../api/core/plain-topology';
+import { toPublicTopology } from '../../api/core/public-topology';
 import { Failure } from '../../core/model/failure';
 import { quoteShellArg } from '../../core/model/quoting';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
@@ -30,11 +30,11 @@ import { normalizeTopologyFields } from '../../topologies/topology-file/topology
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
 import { translateForCli } from '../core/advice';
 import { programImpactLines } from '../core/client-report';
+import { toPublicProgramResults } from '../core/drill-json';
 import { openTopologyForCommand } from '../core/find-topology';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
 import { ACCEPT_LOSS_OPTION, addCommandWithExample, DRY_RUN_OPTION, parseWholeNumber } from '../core/options';
 import { renderForCli } from '../core/output';
-import { toPublicProgramResults } from '../core/plain-drill';
 import { confirmationLines, confirmationToJson, nothingChangedLine, printDryRunPlans } from '../core/plans';
 import {
   adaptFieldsToShape,

@@ -12,9 +12,9 @@ import {
   totalBackupKeys,
 } from '../../topologies/backup/backup-layout';
 import { exportBackup } from '../../topologies/backup/export-backup';
-import { isSingleShardBackup } from '../../topologies/backup/one-shard';
-import type { KeySelection } from '../../topologies/backup/partial-restore/choose-keys';
+import type { KeySelection } from '../../topologies/backup/partial-restore/find-keys-to-restore';
 import { proposeKeyRestore } from '../../topologies/backup/partial-restore/propose-key-restore';
+import { isSingleShardBackup } from '../../topologies/backup/single-shard-backup';
 import type { Proposal } from '../../topologies/proposal';
 import {
   proposeImport,

@@ -15,7 +15,7 @@ import {
   KEY_DIFFERENCE_KINDS,
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
-import { isSingleShardBackup, singleShardBackupWarnings } from '../../topologies/backup/one-shard';
+import { isSingleShardBackup, singleShardBackupWarnings } from '../../topologies/backup/single-shard-backup';
 import { toPrintableText } from '../../topologies/compare-data/printable-bytes';
 import type { ValuePreview } from '../../topologies/compare-data/value-previews';
 import { selectBackup } from '../../topologies/up/propose-restore';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { toPublicFailoverResult } from '../../api/core/plain-topology';
+import { toPublicFailoverResult } from '../../api/core/public-topology';
 import { predictNextStartAfterOperation } from '../../compose/projects/next-start';
 import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { Failure } from '../../core/model/failure';

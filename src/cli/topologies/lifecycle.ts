@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { toPublicTopology } from '../../api/core/plain-topology';
+import { toPublicTopology } from '../../api/core/public-topology';
 import { BUILT_IN_ENGINE_SETTING } from '../../core/docker/endpoint';
 import {
   clientEnvironmentOf,

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { toPublicDataLoss } from '../../api/core/plain-loss';
+import { toPublicDataLoss } from '../../api/core/public-data-loss';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { formatCount } from '../../core/model/format';
 import { quoteShellArg } from '../../core/model/quoting';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { toPublicTopology } from '../../api/core/plain-topology';
+import { toPublicTopology } from '../../api/core/public-topology';
 import { describeShapeCompactly } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { toPublicReshardResult } from '../../api/core/plain-topology';
+import { toPublicReshardResult } from '../../api/core/public-topology';
 import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { findNodesByName } from '../../core/model/node-names';
 import { countSlots } from '../../core/model/slot-ranges';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { toPublicDataLoss } from '../../api/core/plain-loss';
+import { toPublicDataLoss } from '../../api/core/public-data-loss';
 import { backupNameOf } from '../../core/model/losses/data-loss';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
 import { suggestedCommandLines, translateForCli } from '../core/advice';

@@ -9,7 +9,7 @@ import { effectiveSetting } from '../read/service-start';
 import { yamlNodeAt } from '../read/yaml-tree';
 import { type ComposeMember, composeNetworksIn, isServerMember, serviceNameOf } from '../setup';
 import { checkEachMember, type StartCheckContext } from './check-context';
-import { isOnHostNetwork, listeningPortsOf, networkOwnerServiceOf } from './reach';
+import { isOnHostNetwork, listeningPortsOf, networkOwnerServiceOf } from './resolve-address';
 
 interface AddressClaim {
   /** Equal for claims that exclude each other. */

@@ -32,7 +32,7 @@ import {
   networkOwnerServiceOf,
   resolveComposeAddress,
   sharedNetworks,
-} from './reach';
+} from './resolve-address';
 
 export interface StableAddress {
   readonly host: string;

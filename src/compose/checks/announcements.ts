@@ -21,7 +21,7 @@ import {
   networkOwnerServiceOf,
   portMappingsOf,
   resolveComposeAddress,
-} from './reach';
+} from './resolve-address';
 
 /** A setting whose first value is a host, with the port that goes with it and the node that both are to lead to. */
 export interface NodeAddressSetting {

@@ -45,7 +45,7 @@ import { masterLoginProblems } from './logins';
 import { type MisreadSettings, withMisreadSettingsUnknown } from './misread';
 import { filePermissionProblems } from './permissions';
 import { quorumProblems } from './quorum';
-import { networkOwnerServiceOf } from './reach';
+import { networkOwnerServiceOf } from './resolve-address';
 import { type NextStartRoles, predictRoles, roleProblems } from './roles';
 import { runtimeSettingProblems } from './settings';
 import { sharedDataFileProblems } from './shared-files';

@@ -35,7 +35,7 @@ import {
   networkOwnerServiceOf,
   resolveComposeAddress,
   sharedNetworks,
-} from './reach';
+} from './resolve-address';
 import { sharedClusterConfigProblem } from './shared-files';
 
 export function checkClusterStart(context: StartCheckContext): {

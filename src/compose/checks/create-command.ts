@@ -1,4 +1,4 @@
-import type { ProgramLaunch } from '../../core/startup/read-start';
+import type { ProgramLaunch } from '../../core/startup/analyze-container-start';
 import { type SourceSpan, sourceSpanOf, type TracedWord } from '../../core/startup/traced';
 import type { ServiceStart } from '../read/service-start';
 import type { ComposeMember } from '../setup';

@@ -1,8 +1,8 @@
 /** Whether the service that runs `redis-cli --cluster create` would succeed, at the first start and at later ones. */
 
 import { type Text, text } from '../../core/model/text';
+import type { ProgramLaunch } from '../../core/startup/analyze-container-start';
 import { bitnamiVariableName, findKnownImageByName } from '../../core/startup/images';
-import type { ProgramLaunch } from '../../core/startup/read-start';
 import { editableSpansOf, sourceSpanOf, type TracedWord } from '../../core/startup/traced';
 import { isFullyKnownWord } from '../../core/startup/unknown-text';
 import type { ServiceChange } from '../change';
@@ -41,7 +41,7 @@ import {
   isHostDecidedByFiles,
   mainPortOf,
   resolveComposeAddress,
-} from './reach';
+} from './resolve-address';
 import { whyValueUnknown } from './unset-variables';
 
 const CREATION_FINDINGS = ['cluster-never-created', 'not-in-cluster'] as const;

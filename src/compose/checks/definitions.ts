@@ -22,7 +22,7 @@ import { addressChooserOf } from './addressing';
 import { checkEachMember, type StartCheckContext } from './check-context';
 import { configuredMasterLinksIn } from './links';
 import { describeUnwritableMountedFile, mayBeDeniedConfigWrite } from './permissions';
-import { resolveComposeAddress, sharedNetworks } from './reach';
+import { resolveComposeAddress, sharedNetworks } from './resolve-address';
 
 type DefinitionCheck = (
   member: ServerMember,

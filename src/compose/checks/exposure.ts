@@ -9,7 +9,7 @@ import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { composeNetworksIn, effectiveSettingText, type ServerMember } from '../setup';
 import { authRulesOf, checkEachMember, type StartCheckContext } from './check-context';
 import { configuredMasterLinksIn } from './links';
-import { isOnHostNetwork, networkOwnerServiceOf, portMappingsOf } from './reach';
+import { isOnHostNetwork, networkOwnerServiceOf, portMappingsOf } from './resolve-address';
 
 export const exposureProblems = (context: StartCheckContext): ComposeProblem[] =>
   checkEachMember(context.nodes, (member) => [

@@ -15,7 +15,12 @@ import {
 import { type ComposeTopologyGroup, type LiveTopologyState, StartCheckContext } from './check-context';
 import { isClusterCreator, nodeAddressWords, parseNodeAddress } from './create-command';
 import { type ConfiguredMasterLink, configuredMasterLinksIn } from './links';
-import { findServiceByHost, listeningPortsOf, membersShareNoNetwork, resolveComposeAddress } from './reach';
+import {
+  findServiceByHost,
+  listeningPortsOf,
+  membersShareNoNetwork,
+  resolveComposeAddress,
+} from './resolve-address';
 
 /** Whether a service that is not known to be a server seems to set the others up. */
 export function isSetupHelper(member: ComposeMember): boolean {

@@ -7,7 +7,7 @@ import { type ComposeMember, joinServiceNames, type ServerMember } from '../setu
 import { announcedHost } from './announcements';
 import { checkEachMember, type StartCheckContext } from './check-context';
 import { configuredMasterLinksIn } from './links';
-import { networkOwnerServiceOf, portMappingsOf } from './reach';
+import { networkOwnerServiceOf, portMappingsOf } from './resolve-address';
 
 /** On Linux, the alias leads to the address of the bridge, where such a port is closed. */
 function isPublishedLocally(member: ComposeMember, context: StartCheckContext): boolean {

@@ -22,7 +22,7 @@ import { splitDirective } from '../setting-spelling';
 import type { ComposeSetup, ServerMember } from '../setup';
 import { checkEachMember, isMemberResponding, type StartCheckContext } from './check-context';
 import { isClusterEnabledMember } from './groups';
-import { isOnHostNetwork, networkOwnerServiceOf } from './reach';
+import { isOnHostNetwork, networkOwnerServiceOf } from './resolve-address';
 import {
   invalidSettingProblem,
   settingNewerThanImageProblem,

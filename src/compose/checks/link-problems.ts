@@ -38,7 +38,7 @@ import {
   isUnresolvableHost,
   mainPortOf,
   sharedNetworks,
-} from './reach';
+} from './resolve-address';
 import { whyValueUnknown } from './unset-variables';
 
 const LINK_FINDINGS = [

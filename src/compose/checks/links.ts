@@ -3,7 +3,7 @@ import { isFullyKnownWord } from '../../core/startup/unknown-text';
 import { directivesNamed, type EffectiveSetting, effectiveSetting } from '../read/service-start';
 import { monitoredMasterNames, type ServerMember } from '../setup';
 import type { StartCheckContext } from './check-context';
-import { type AddressDestination, resolveComposeAddress } from './reach';
+import { type AddressDestination, resolveComposeAddress } from './resolve-address';
 
 /** How a replica or a sentinel names its master. */
 export interface ConfiguredMasterLink {

@@ -15,7 +15,7 @@ import {
 } from '../setup';
 import { authRulesOf, checkEachMember, type StartCheckContext, valueDefinitionOf } from './check-context';
 import { createsClusterReplicas } from './create-command';
-import { connectedPeerAddresses } from './reach';
+import { connectedPeerAddresses } from './resolve-address';
 import type { NextStartRoles } from './roles';
 import { whyValueUnknown } from './unset-variables';
 import {

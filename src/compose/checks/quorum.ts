@@ -19,7 +19,7 @@ import {
 import type { StartCheckContext } from './check-context';
 import { isNamedLikeReplica } from './groups';
 import { type ConfiguredMasterLink, configuredMasterLinksIn } from './links';
-import { isOnHostNetwork } from './reach';
+import { isOnHostNetwork } from './resolve-address';
 
 /** Whether `--scale` can start several containers of the service. */
 const canBeScaled = ({ service }: ComposeMember): boolean =>

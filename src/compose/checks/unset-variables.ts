@@ -11,7 +11,7 @@ import { LINT_RULE_INFO } from '../rules';
 import { type ComposeMember, type ComposeSetup, isServerMember } from '../setup';
 import type { StartCheckContext } from './check-context';
 import { isSetupHelper } from './groups';
-import { networkOwnerServiceOf } from './reach';
+import { networkOwnerServiceOf } from './resolve-address';
 
 /** Whether a change would write the placeholder of an unknown value. */
 function writesUnknownValue(change: ServiceChange): boolean {

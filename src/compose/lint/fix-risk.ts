@@ -14,7 +14,7 @@ import { canBePatched } from '../fix-problems';
 import type { ComposeProblem } from '../problem';
 import { LINT_RULE_INFO, type LintRule, RUN_AS_ROOT_RISK, SENTINEL_FAILOVER_RISK } from '../rules';
 import { nextContainerKeepsFile, serverDataFolder } from '../saved-data';
-import { mayReplicate } from '../servers-at-stake';
+import { mayReplicate } from '../servers-to-back-up';
 import {
   type ComposeMember,
   effectiveSettingText,

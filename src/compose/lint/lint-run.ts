@@ -4,7 +4,7 @@ import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
 import type { ServerToBackUp } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { ProjectEngineAccess } from '../projects/keep-data';
+import type { ProjectEngineAccess } from '../projects/write-after-backups';
 import { assertPatchInputsUnchanged, writeComposePatch } from '../projects/write-patch';
 import { isReadLimitFailure } from '../read/limits';
 import { UnknownPathFailure } from '../read/load';
@@ -194,7 +194,7 @@ async function writeFix(
     const confirmation = await lint.confirmWithCompose(fix);
     throwIfCancelled(operation.signal);
     if (confirmation.kind === 'rejected') throw new Failure(confirmation.objection);
-    const { writeAfterBackups } = await import('../projects/keep-data');
+    const { writeAfterBackups } = await import('../projects/write-after-backups');
     const backups = await writeAfterBackups(
       engine,
       lint.serversToBackUpFor(fix),

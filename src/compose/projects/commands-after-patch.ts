@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { shellAccessOf } from '../../diagnosis/repair-plans/manual-steps';
-import { type ComposeProjectState, planRolloutStep } from '../next-step';
+import { type ComposeProjectState, planRolloutStep } from '../plan-rollout';
 import type { ComposeProject } from '../read/model';
 import type { ComposeSetup } from '../setup';
 import { formatProjectCommand } from './compose-command';

@@ -1,7 +1,7 @@
 /** The commands that a user can paste. Compose remembers none of the options that select a project. */
 import { basename, dirname, relative, sep } from 'node:path';
 import { quotePowerShellString, quoteShellArg } from '../../core/model/quoting';
-import type { ProjectCommand } from '../next-step';
+import type { ProjectCommand } from '../plan-rollout';
 import type { ComposeFileSystem, ComposeProject } from '../read/model';
 import { explicitProfilesOf } from './compose-config';
 import { findDefaultComposeFiles, normalizeProjectName } from './project-defaults';

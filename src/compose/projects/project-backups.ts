@@ -15,7 +15,7 @@ import { Failure, requireTopologyExists, throwIfCancelled, warnOnError } from '.
 import { formatCount } from '../../core/model/format';
 import type { DataFolder } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
-import { hasUnknownModule } from '../../core/model/parse/beside-keys';
+import { hasUnknownModule } from '../../core/model/parse/non-key-data';
 import type { Login } from '../../core/model/secrets';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

@@ -21,7 +21,7 @@ import { servicesComposeReadsDifferently } from '../read/compare-readings';
 import { undefinedOnFailure } from '../read/limits';
 import type { ComposeFileSystem, ComposeProject, ComposeProjectLabels, ComposeService } from '../read/model';
 import { isEnabledByProfiles, readComposeProject } from '../read/project';
-import { findServersToBackUp } from '../servers-at-stake';
+import { findServersToBackUp } from '../servers-to-back-up';
 import {
   type ComposeMember,
   type ComposeSetup,

@@ -6,7 +6,7 @@ import { stopServerContainer } from '../../core/docker/servers/stop-server';
 import { text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readDumpFileLocation } from '../../topologies/data-files/consistent-save';
 import type { NodeInTopology } from '../../topologies/nodes/node-handle';
 import type { Work } from '../../topologies/nodes/task';

@@ -2,14 +2,14 @@
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
 import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
-import { parseEnvAssignment } from '../../core/startup/container';
-import type { TracedDirective } from '../../core/startup/directives';
-import { findKnownImage, type ImageDefaults } from '../../core/startup/images';
 import {
   analyzeContainerStart,
   type KnownServerStart,
   type NonServerOrUnknownStart,
-} from '../../core/startup/read-start';
+} from '../../core/startup/analyze-container-start';
+import { parseEnvAssignment } from '../../core/startup/container';
+import type { TracedDirective } from '../../core/startup/directives';
+import { findKnownImage, type ImageDefaults } from '../../core/startup/images';
 import { type SourceSpan, sourceSpanOf, type TracedWord, toUntracedWord } from '../../core/startup/traced';
 import { isFullyKnownWord } from '../../core/startup/unknown-text';
 import { isPathPersistent, ServiceContainerFiles, serviceMountAt } from './container-files';

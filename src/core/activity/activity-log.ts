@@ -32,7 +32,7 @@ import {
   type TrackedFailover,
   withFailoverStep,
 } from './grouped-events';
-import type { IncidentPattern } from './troubles';
+import type { IncidentPattern } from './incidents';
 
 /** Maximum number of entries, and how long they are kept. */
 export const MAX_ACTIVITY_ENTRIES = 2000;

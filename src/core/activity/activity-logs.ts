@@ -12,7 +12,7 @@ import { flatReplyToMap } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { getOrCreate } from '../model/util/collections';
 import { Emitter } from '../model/util/emitter';
-import type { TopologySource } from '../monitor/roles';
+import type { TopologySource } from '../monitor/monitor-interfaces';
 import type { StoreChange } from '../monitor/store';
 import type { SharedActivityEntry } from '../stored/shared-entry';
 import type { ActivityEvent } from './activity-event';

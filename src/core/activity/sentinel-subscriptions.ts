@@ -1,5 +1,5 @@
 import { errorMessage } from '../model/failure';
-import type { TopologySource } from '../monitor/roles';
+import type { TopologySource } from '../monitor/monitor-interfaces';
 import type { ServerTarget } from '../redis/dial';
 import { watchSentinelEvents } from '../redis/sentinel-events';
 

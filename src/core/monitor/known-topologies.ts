@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../model/failure';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from './engine-monitor';
-import type { TopologyReader } from './roles';
+import type { TopologyReader } from './monitor-interfaces';
 
 /** The topology created by this extension that has this name, if any. */
 export const findCreatedTopology = (monitor: TopologyReader, name: string): TopologySnapshot | undefined =>

@@ -7,8 +7,8 @@
 import type { Engine } from '../docker/engine';
 import { ignoreNotFound } from '../docker/engine-errors';
 import { readNetworkAddresses } from '../docker/networks/networks';
-import { isThisProcessInContainerOf } from '../docker/networks/own-container';
 import { tryListen } from '../docker/networks/ports';
+import { isThisProcessInContainerOf } from '../docker/networks/runs-in-container';
 import type { ServerAddress } from '../model/addresses/server-url';
 import type { Spec } from '../model/spec';
 import { dialTcp, isInLocalNetwork } from '../redis/dial';

@@ -4,7 +4,7 @@ import { serverLacks, serverSupports } from '../model/images/server-capabilities
 import { parseInfo, parseServerFacts } from '../model/parse/info';
 import { timeLimits } from '../time-limits';
 import type { RouteName, ServerTarget } from './dial';
-import { DNS_LOOKUP_TIMEOUT_MS, DnsStallDetector } from './lookup-stalls';
+import { DNS_LOOKUP_TIMEOUT_MS, DnsStallDetector } from './dns-stall-detector';
 import { openRedisClient, type RedisClient } from './open-client';
 import { type CommandChunks, pipeCommands } from './pipe';
 import { isReadOnlyCommand } from './read-only-commands';
@@ -19,7 +19,7 @@ import {
   ServerError,
   withReplyTimeout,
 } from './reply';
-import { SentinelStallDetector } from './stalls';
+import { SentinelStallDetector } from './sentinel-stall-detector';
 import { hasServerOnlyCertificate, tlsErrorMessage } from './tls';
 
 const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>

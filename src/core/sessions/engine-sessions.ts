@@ -3,7 +3,7 @@ import { ActivityVolumeStore } from '../activity/activity-volumes';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { ReplicationHistory } from '../monitor/history/history-recorder';
-import type { Diagnoser, TopologySource } from '../monitor/roles';
+import type { Diagnoser, TopologySource } from '../monitor/monitor-interfaces';
 import type { StoreChange } from '../monitor/store';
 
 /** The functions that a session needs from later folders. src/features.ts provides them. */

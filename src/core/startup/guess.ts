@@ -3,14 +3,14 @@
  * their account.
  */
 
+import { initialShellContext, initialShellState } from './analyze-container-start';
 import { type ContainerDefinition, containerBaseName } from './container';
 import { isServerProgram } from './images';
-import { initialShellContext, initialShellState } from './read-start';
 import type { ServerCommand } from './server-command';
 import { evaluateShellCommand } from './shell/evaluate';
 import { WordExpander } from './shell/expand';
 import { parseLeadingWords } from './shell/parse';
-import { ShellSimulation } from './shell/run';
+import { ShellSimulation } from './shell/shell-simulation';
 import { type TracedWord, toTracedWord, toUntracedText, toUntracedWord } from './traced';
 import { SCRIPT_LIMITS, StepBudget, UnknownStartError } from './unknown';
 import { unknownSingleValue } from './unknown-text';

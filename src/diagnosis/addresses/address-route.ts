@@ -24,7 +24,7 @@ import {
   serverIdsIn,
 } from '../discovery/grouping/server-observation';
 import type { AddressEntryWithLogins, WatchedAddressEntry } from './address-entry';
-import { queryServerLocalAddress } from './query-own-address';
+import { queryServerLocalAddress } from './query-local-address';
 
 /** A balancer that picks one of three servers at random goes unnoticed in one of 81 cases. */
 const LOAD_BALANCER_PROBE_COUNT = 4;

@@ -16,7 +16,7 @@ import type { ClientAccessVerdict, ClientOrigin } from '../../core/model/observe
 import { classifyAddress } from '../../core/model/rules/address-kind';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isInProtectedMode } from '../links/handshake';
+import { isInProtectedMode } from '../links/handshake-checks';
 import { isHostOfNode, settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
 import { ALLOW_EXTERNAL_CLIENTS_FIX } from './access-fix';

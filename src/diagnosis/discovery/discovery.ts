@@ -21,8 +21,8 @@ import { readContainerCertificates } from './certificates';
 import { DiscoveredContainer, type DiscoveredServer } from './discovered-container';
 import { DiscoveryProbes } from './discovery-probes';
 import { toDiscoveredTopology } from './grouping/discovered-topology';
-import { findGroupingDoubt } from './grouping/doubts';
 import { groupServers, type ServerGroup } from './grouping/group-servers';
+import { findGroupingDoubt } from './grouping/grouping-doubts';
 import { isSoleConfiguredServer } from './grouping/same-server';
 import {
   type ContainerObservation,

@@ -3,13 +3,13 @@
 
 export * from '../../core/activity/activity-rules';
 export { AddressSurvey } from '../addresses/address-survey';
-export { clientAccessFromProbe, probeEndpointsAsClient } from '../client-access/client-walk';
+export { clientAccessFromProbe, probeEndpointsAsClient } from '../client-access/probe-as-client';
 export { unownedOrOpenSlots } from '../cluster-views';
 export { openSlotsRule } from '../findings/cluster/open-slots';
 export { ALL_RULES, evaluateRules, evaluateRulesWithoutDelay } from '../findings/evaluate-rules';
 export { describeCheckGaps, findCheckGaps } from '../findings/inputs';
 export { evaluateFailoverConditions } from '../findings/outlook/failover-conditions';
 export { withRepairAsCommands } from '../findings/repairs/repair-commands';
-export { requiredSamplingDurationMs } from '../findings/settling';
+export { requiredSamplingDurationMs } from '../findings/sampling-duration';
 export { PodSurvey } from '../kubernetes/pod-survey';
 export { gatherNodeEvidence } from './collect-evidence';

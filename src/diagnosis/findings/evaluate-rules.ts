@@ -28,7 +28,7 @@ import { timeSeriesSeesOneShardRule } from './cluster/time-series';
 import * as containerRules from './containers/containers';
 import { containerExitedRule, containerRestartingRule, serverNotListeningRule } from './containers/exits';
 import { machineStoppedRule, machineUnresponsiveRule, singlePointOfFailureRule } from './containers/machines';
-import { MISSING_RESOURCE_RULES } from './containers/missing-parts';
+import { MISSING_RESOURCE_RULES } from './containers/missing-resources';
 import { networkPartitionedRule } from './containers/partition';
 import { sharedDataFilesRule } from './containers/shared-data';
 import { runnableRules } from './inputs';
@@ -59,7 +59,7 @@ import * as viewRules from './sentinel/sentinel-views';
 import { staleReplicasRule, staleSentinelsRule } from './sentinel/silent-peers';
 import { blockedCommandsRule, sentinelCommandRenamedRule } from './servers/blocked-commands';
 import { settingsDifferRule } from './servers/differing-settings';
-import * as leftBehind from './servers/left-behind';
+import * as leftBehind from './servers/interrupted-operations';
 import {
   loadBalancedAddressRule,
   possiblyIncompleteTopologyRule,

@@ -4,7 +4,7 @@ import { hasContainerOrPod } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { kubectlLogsLine, redisCliInPodLine } from '../kubernetes/kubectl-lines';
-import { isLoginAccepted } from '../links/handshake';
+import { isLoginAccepted } from '../links/handshake-checks';
 import {
   isHostOfNode,
   type LinkListener,

@@ -4,7 +4,7 @@ import type { EvidenceLine, RuleMatch } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
-import { recentRefusalLines } from '../server-records';
+import { recentRefusalLines } from '../recent-refusals';
 import {
   findCertificatePurposeMismatch,
   findCertificateTrustMismatch,
@@ -13,7 +13,7 @@ import {
   findLoginMismatch,
   findProtectedModeMismatch,
   findTlsMismatch,
-} from './handshake';
+} from './handshake-checks';
 import type { LinkMismatch, NodeLink } from './link-ends';
 import {
   findAnnouncementMismatch,
@@ -24,7 +24,7 @@ import {
   findPublishedPortMismatch,
   findSourceAddressMismatch,
   findUnknownAnnouncedHostMismatch,
-} from './route';
+} from './route-checks';
 
 type LinkCheck = (link: NodeLink, snapshot: TopologySnapshot) => LinkMismatch | undefined;
 

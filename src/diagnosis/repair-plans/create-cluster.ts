@@ -13,7 +13,7 @@ import { text } from '../../core/model/text';
 import { keyCountOf, runIdOf } from '../../core/model/topology';
 import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import { splitSlotsEvenly } from '../../topologies/server-config/cluster-config';
-import { CONNECT_NETWORKS_ADVICE } from '../links/route';
+import { CONNECT_NETWORKS_ADVICE } from '../links/route-checks';
 import { mostCommonNetwork, networksOf, nodesShareNoNetwork } from '../networks';
 import { type AddressedClusterMember, requireOfEveryMember, sortedClusterMembersIn } from './cluster';
 import { refuseUnlessAllRespond } from './manual-steps';
@@ -28,7 +28,7 @@ import {
 } from './repair-plan';
 import type { RepairStep } from './repair-step';
 import { clusterReplicateStep, masterPasswordSteps } from './replication';
-import { addSlotsCommands } from './settle-slots';
+import { addSlotsCommands } from './slot-ownership-steps';
 import { distributeUnownedSlots } from './slots';
 import type { StepCondition } from './step-condition';
 

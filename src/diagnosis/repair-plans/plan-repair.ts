@@ -19,7 +19,7 @@ import {
   planReleaseHolds,
   planResolveInterruptedAddition,
   planResolveInterruptedRecreation,
-} from './left-behind';
+} from './interrupted-operations';
 import { planReintroduceNodes } from './meet';
 import { mapRepairPlans, type RepairOf, type RepairPlanResult, type RepairRefusal } from './repair-plan';
 import { planAnnouncePublishedPorts, planStopAnnouncingMaster } from './replica-announcements';
@@ -32,7 +32,7 @@ import {
 } from './replication';
 import { planRenewSentinelIds } from './sentinel-ids';
 import { planMonitorMaster, planResetSentinels, planSentinelSettings } from './sentinels';
-import type { SlotKeyCountsByNode } from './settle-slots';
+import type { SlotKeyCountsByNode } from './slot-ownership-steps';
 import { findSlotRepairRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
 import { planRebuild, planStartNodes } from './start-nodes';
 

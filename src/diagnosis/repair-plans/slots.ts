@@ -22,7 +22,7 @@ import {
   refuseRepair,
 } from './repair-plan';
 import type { EndMigrationsStep, RepairStep } from './repair-step';
-import { type SlotKeyCountsByNode, slotOwnershipSteps, slotsNeedingKeyCounts } from './settle-slots';
+import { type SlotKeyCountsByNode, slotOwnershipSteps, slotsNeedingKeyCounts } from './slot-ownership-steps';
 
 type SlotRepair = RepairOf<'coverSlots' | 'closeSlots' | 'agreeOnSlots'>;
 

@@ -3,7 +3,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { Diagnoser, TopologyReader } from '../../core/monitor/roles';
+import type { Diagnoser, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../core/wait';
 import { ALL_RULES, evaluateRulesWithoutDelay } from '../findings/evaluate-rules';
 import {

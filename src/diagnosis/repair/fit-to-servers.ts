@@ -7,7 +7,7 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, onlyMaster, replicationOf } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
 import { type NodeStartConfig, readStartConfigs } from '../../topologies/nodes/start-config';

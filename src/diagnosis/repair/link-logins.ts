@@ -15,7 +15,7 @@ import {
   SENTINEL_TO_DATA_NODE_COMMANDS,
 } from '../../core/model/observed/evidence/required-commands';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readServerSettings } from '../../topologies/nodes/server-settings';
 import type { NodeStartConfig } from '../../topologies/nodes/start-config';
 import { settleAll } from '../../topologies/nodes/wait';

@@ -13,7 +13,7 @@ import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot'
 import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { settleAll } from '../../topologies/nodes/wait';
 import { inspectedMountsOf } from '../evidence/mounts';
 import { passwordsInDirective } from './link-logins';

@@ -4,7 +4,7 @@ import { describeWithCause, Failure, requireTopologyExists } from '../../core/mo
 import type { Repair, RepairKind } from '../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isNodeAtAddress, mastersOf } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { assertAllSentinelsNotifiable } from '../../topologies/failover/find-sentinels';
 import { assertPasswordAccepted } from '../../topologies/failover/unqueried-nodes';
 import { countNodeKeysInSlots } from '../../topologies/slots/count-keys';
@@ -13,7 +13,7 @@ import { findOutdatedMasterIds } from '../../topologies/start-stop/prepare-start
 import { manualShellCommandsOf } from '../repair-plans/manual-steps';
 import { planRepair } from '../repair-plans/plan-repair';
 import { type RepairPlanResult, type RepairRefusal, refuseRepair } from '../repair-plans/repair-plan';
-import { type SlotKeyCountsByNode, slotsNeedingKeyCounts } from '../repair-plans/settle-slots';
+import { type SlotKeyCountsByNode, slotsNeedingKeyCounts } from '../repair-plans/slot-ownership-steps';
 import { mastersIn } from '../roles';
 import { adaptPlanToDiscoveredServers } from './fit-to-servers';
 import type { RepairContext } from './repair-context';

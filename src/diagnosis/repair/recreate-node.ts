@@ -10,7 +10,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import {
   type NodeReplacementOptions,
   replaceNodeContainer,

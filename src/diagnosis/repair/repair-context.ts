@@ -3,7 +3,7 @@ import { Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { Diagnoser, NodeProvisioner } from '../../core/monitor/roles';
+import type { Diagnoser, NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import type { KeyConflictResolver } from '../repair-plans/repair-plan';

@@ -20,8 +20,8 @@ import { findNodeByName, requireContainer } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { cancelableDelay } from '../../core/wait';
+import { backUpOverwrittenNodes } from '../../topologies/failover/back-up-overwritten';
 import { findNodeByRef } from '../../topologies/failover/failover-plan';
-import { backUpOverwrittenNodes } from '../../topologies/failover/keep-overwritten';
 import { planPromotions } from '../../topologies/failover/plan-failover';
 import { runPromotion } from '../../topologies/failover/promote';
 import { runFailover } from '../../topologies/failover/run-failover';
@@ -32,7 +32,7 @@ import { finishInterruptedAddition, removeUnfinishedAddition } from '../../topol
 import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../topologies/slots/close-migration';
 import { finishInterruptedCreation } from '../../topologies/start-stop/bring-up';
 import { reconnectNode, restartNodes, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
-import { resumePausedSentinels } from '../../topologies/start-stop/misled-sentinels';
+import { resumePausedSentinels } from '../../topologies/start-stop/outdated-sentinels';
 import { confirmNodesStarted } from '../../topologies/verify/node-states';
 import { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import { type RepairPlan, type RepairPlanResult, repairPlansIn } from '../repair-plans/repair-plan';
@@ -43,13 +43,13 @@ import {
   type RepairStep,
   writesConfigFile,
 } from '../repair-plans/repair-step';
+import { resolveInterruptedRecreation } from './interrupted-recreation';
 import { prepareRepair } from './prepare-repair';
 import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
 import { nodeOfStep, type RepairContext, type RepairStepContext, type RunningRepair } from './repair-context';
 import { returnKeysToSlotOwner } from './return-keys';
 import { sendStepCommands } from './send-commands';
-import { resolveInterruptedRecreation } from './settle-node';
 import { waitUntilDataOverwritten } from './wait-for-discards';
 import { refreshExaminedTopology, waitForStepCondition } from './wait-for-effect';
 

@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';

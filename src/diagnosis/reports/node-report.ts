@@ -19,7 +19,7 @@ import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentin
 import type { ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeAt, requireContainer } from '../../core/model/topology';
-import type { TopologySource } from '../../core/monitor/roles';
+import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import type { InspectedContainer } from '../evidence/mounts';

@@ -1,7 +1,7 @@
 import { warnOnError } from '../../core/model/failure';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { TopologySource } from '../../core/monitor/roles';
+import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 
 /** A firewall or a VPN can change the result without a change to any server. */
 const RECHECK_INTERVAL_MS = 30_000;

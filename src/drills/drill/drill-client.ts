@@ -15,7 +15,7 @@ import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, findNodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, withNetworkRoutesOnly } from '../../core/redis/dial';
 import { ConnectionLost, NoReply, type RedisReply } from '../../core/redis/reply';

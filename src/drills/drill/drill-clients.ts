@@ -6,7 +6,7 @@ import { DRILL_KEY_MARKER } from '../../core/model/observed/interrupted-drill';
 import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { faultDisconnectsNode, faultSilencesNode } from '../faults/faults';

@@ -24,7 +24,7 @@ import {
 } from './with-programs/await-program';
 import { type ProgramConnectionHelp, withConnectionHint } from './with-programs/connection-hint';
 import type { DrillProgramSources, EndpointUnderDrill } from './with-programs/drill-observers';
-import { NonClusterClientDetector } from './with-programs/plain-client';
+import { NonClusterClientDetector } from './with-programs/non-cluster-client-detector';
 import { withProgramRunState } from './with-programs/program-run';
 import { RequestLoad, type RequestLoadOptions } from './with-programs/request-load';
 

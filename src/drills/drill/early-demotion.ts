@@ -8,11 +8,11 @@ import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { masterChosenBySentinels, sentinelNodes } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { RedisReply } from '../../core/redis/reply';
 import { findNamesOfClientsBypassingForwarders } from '../programs/connected-programs';
 import type { TrafficLog } from '../programs/forwarded/traffic-log';
-import { parseProgramClients } from '../programs/sampled/unnamed-nodes';
+import { parseProgramClients } from '../programs/sampled/node-connections';
 import { earlyDemotionRemark } from './drill-result';
 
 /**

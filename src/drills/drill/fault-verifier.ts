@@ -3,7 +3,7 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NoRoute } from '../../core/redis/dial';
 import { ConnectionLost, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { poll } from '../../core/wait';

@@ -6,7 +6,7 @@ import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
 import type { Work } from '../../topologies/nodes/task';
 import {

@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readPersistence } from '../../topologies/nodes/persistence';
 import { assertPartitionPossible } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';

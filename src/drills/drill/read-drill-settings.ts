@@ -7,7 +7,7 @@ import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
 import { readServerSettings } from '../../topologies/nodes/server-settings';
 import { shardOfNode } from '../../topologies/nodes/shard-roles';

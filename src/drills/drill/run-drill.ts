@@ -17,7 +17,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import { shardOfNode } from '../../topologies/nodes/shard-roles';

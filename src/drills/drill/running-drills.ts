@@ -4,7 +4,7 @@ import { isText, type Text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { Emitter } from '../../core/model/util/emitter';
 import { guardForFields, isString, listOf, objectWith, oneOf, optional } from '../../core/model/util/guards';
-import type { ProgramNodeUsage } from '../programs/forwarded/program-positions';
+import type { ProgramNodeUsage } from '../programs/forwarded/program-node-usage';
 
 /** `starting`: a program was started for the drill, and does not work yet. `fault`: the fault has taken effect. */
 export const DRILL_STAGES = ['starting', 'preparing', 'fault', 'recovery', 'checking'] as const;

@@ -6,7 +6,7 @@ import type { InterruptedDrill } from '../../core/model/observed/interrupted-dri
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { interruptedDrillsOf } from '../../topologies/find-topologies';
 import type { Remark } from '../../topologies/nodes/remark';
 import { wrapServerError } from '../../topologies/nodes/server-errors';

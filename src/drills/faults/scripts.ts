@@ -1,7 +1,7 @@
 // Scripts that keep a server from doing anything else.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { openDedicatedConnection } from '../../topologies/nodes/node-handle';
 

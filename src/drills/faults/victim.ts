@@ -11,7 +11,7 @@ import { Failure, requireTopologyExists } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import {
   lastSaveSucceeded,
   readDumpFileLocation,

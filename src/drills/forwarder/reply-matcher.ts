@@ -2,7 +2,7 @@ import { ProtocolError, type RespTokenizer } from '../../core/redis/tokenizer';
 import { type CommandBoundsListener, CommandScanner } from './command-scanner';
 import type { CommandSummary } from './command-summary';
 import type { CommandReplyListener, ForwardedCommand, ForwardedReply } from './exchange';
-import { ReplyScanner, type RespFrame } from './scanners';
+import { ReplyScanner, type RespFrame } from './reply-scanner';
 
 /** A server goes on reading from a blocked client, so backpressure alone does not bound the unanswered commands. */
 export const MAX_UNANSWERED_COMMANDS = 200_000;

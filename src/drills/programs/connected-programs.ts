@@ -5,7 +5,7 @@ import type { ClientListEntry } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { RedisServerAccess, TopologySource } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologySource } from '../../core/monitor/monitor-interfaces';
 import type { TrafficLog } from './forwarded/traffic-log';
 import {
   type ConnectedProgram,
@@ -14,7 +14,7 @@ import {
   programIdentityKey,
   programIdentityOf,
 } from './program-identity';
-import { parseProgramClients } from './sampled/unnamed-nodes';
+import { parseProgramClients } from './sampled/node-connections';
 
 type ProgramMonitor = Pick<TopologySource, 'connectionTo' | 'log' | 'now'>;
 

@@ -7,7 +7,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, mastersOf } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { ProgramConnectionSettings } from '../../topologies/connection-code/program-access';
 import { loadCertificateIssuer } from '../../topologies/tls/topology-certificates';
 import { LATE_REPLY_TOLERANCE_MS } from '../forwarder/exchange';

@@ -9,7 +9,7 @@ import {
   observedRole,
   slotOwningMasters,
 } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp, directRoutesTo } from '../../core/redis/dial';
 import { ServerError } from '../../core/redis/reply';

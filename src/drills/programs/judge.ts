@@ -8,7 +8,7 @@ import type {
 import { distinctBy } from '../../core/model/util/collections';
 import type { ProgramEvidence, ProgramWorkState, WaitingCommand, WorkEvidence } from './evidence';
 import { MIN_NOTICEABLE_OUTAGE_MS, programVerdict } from './program-impact';
-import { isTransientFailoverError } from './work/reply-record';
+import { isTransientFailoverError } from './work/reply-stats';
 
 /**
  * - `unjudged`: it was too rare, or it came back and has since finished.

@@ -12,7 +12,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, observedRole } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { ProgramConnectionSettings } from '../../topologies/connection-code/program-access';
 import { findExternalHosts } from '../../topologies/tls/authority';
 import { loadCertificateIssuer } from '../../topologies/tls/topology-certificates';

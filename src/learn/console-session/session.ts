@@ -28,6 +28,7 @@ import {
   parseClusterToolLine,
   whyClusterToolCannotRun,
 } from '../console/cluster-tool-command';
+import { CommandInspector } from '../console/command-inspector';
 import { type EnteredCommand, splitCommandLine } from '../console/command-line';
 import { findServerCommandInfo, type ServerCommandInfo } from '../console/command-list';
 import { ConsoleConnection } from '../console/console-connection';
@@ -40,7 +41,6 @@ import {
 } from '../console/entry';
 import { explainCommandError } from '../console/explain-error';
 import { type MaskedCommandLine, maskPasswordsInLine, maskPasswordsInReply } from '../console/hide-passwords';
-import { CommandInspector } from '../console/observer';
 import { commandMayWrite, needsTopologyLock, whyNeedsTerminal } from '../console/precautions';
 import { formatReplyLikeRedisCli } from '../console/print-reply';
 import { explainSuccessfulReply, isKeyListingInCluster } from '../console/reply-note';

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { Emitter } from '../../core/model/util/emitter';
-import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
 import { packRecordsForLabel, unpackRecordsFromLabel } from '../../core/stored/records';
 import {

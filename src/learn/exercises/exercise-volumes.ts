@@ -3,7 +3,7 @@ import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
 import { errorMessage, warnOnError } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Diagnoser, TopologySource } from '../../core/monitor/roles';
+import type { Diagnoser, TopologySource } from '../../core/monitor/monitor-interfaces';
 import type { TopologyStore } from '../../core/monitor/store';
 import type { ExerciseProgress } from '../../core/stored/exercise-progress';
 import { flushTranscripts, type TranscriptMonitor } from '../console/transcript';

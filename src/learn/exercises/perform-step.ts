@@ -2,7 +2,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
 import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
 import { wrapServerError } from '../../topologies/nodes/server-errors';

@@ -5,7 +5,7 @@ import { dataNodes, masterChosenBySentinels, observedRole } from '../../core/mod
 import { haveSentinelsFailedOver } from '../goals/evidence';
 import { DEFAULT_REDIS_PORT, type PastedServerAlias, splitServerAlias } from './aliases';
 import type { TutorialRole } from './headings';
-import type { ServerLifecycleStep } from './interruptions';
+import type { ServerLifecycleStep } from './lifecycle-steps';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import { type NodeNameByAlias, nodeNamesToRemember } from './match-servers';
 import { type MatchedPaste, toMatchedPaste } from './paste-context';

@@ -13,7 +13,7 @@ import {
   type ServerAliasGroup,
   splitServerAlias,
 } from './aliases';
-import { areDistinctServers, type ServerAliases, ServerMatcher } from './matching';
+import { areDistinctServers, type ServerAliases, ServerMatcher } from './server-matcher';
 
 export type NodeNameByAlias = Readonly<Record<PastedServerAlias, string>>;
 

@@ -1,5 +1,5 @@
 import type { ServerAliasGroup } from './aliases';
-import type { ServerLifecycleStep } from './interruptions';
+import type { ServerLifecycleStep } from './lifecycle-steps';
 import type { PastedCommand } from './pasted-command';
 
 export interface SkippedPasteLine {

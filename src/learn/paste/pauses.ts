@@ -13,7 +13,7 @@ import {
 import { formatHostPortArgs } from '../console/addresses';
 import { joinCommandLine } from '../console/command-line';
 import { DEFAULT_REDIS_PORT, isUnnamedServerAlias, type PastedServerAlias } from './aliases';
-import { type ServerLifecycleStep, stopPhraseIn, takesServerDown } from './interruptions';
+import { type ServerLifecycleStep, stopPhraseIn, takesServerDown } from './lifecycle-steps';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import type { MatchedPaste } from './paste-context';
 import type { PastedCommand } from './pasted-command';

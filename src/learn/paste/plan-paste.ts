@@ -10,7 +10,7 @@ import { rematchAfterFailover } from './after-failover';
 import { formatServerAlias, isClusterNodeId, isUnnamedServerAlias, type PastedServerAlias } from './aliases';
 import { commandHasPassword, PastedCommandChecker } from './cautions';
 import { assignReplicaOfLinesToNodes, type CommandTarget } from './configured-replicas';
-import { takesServerDown } from './interruptions';
+import { takesServerDown } from './lifecycle-steps';
 import { PASTE_LIMITS } from './lines';
 import {
   matchTutorialServersToNodes,

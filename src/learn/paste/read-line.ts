@@ -4,7 +4,7 @@ import { joinCommandLine } from '../console/command-line';
 import { normalizeFullWidthSyntax } from '../console/full-width';
 import { placeholderAliasForUnnamedServer } from './aliases';
 import { mentionsServer, serverAliasInHeading } from './headings';
-import { lifecycleStepsInProse } from './interruptions';
+import { lifecycleStepsInProse } from './lifecycle-steps';
 import {
   CODE_FENCE_PATTERN,
   COMMAND_DIRECTIVE_PATTERN,

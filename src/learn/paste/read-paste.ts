@@ -1,9 +1,9 @@
 import type { ServerCommandInfo } from '../console/command-list';
 import { DEFAULT_REDIS_PORT, isLocalOrNoHost, type ServerAliasGroup, serverAliasForAddress } from './aliases';
-import { AuthorLocationTracker } from './author-session';
+import { AuthorLocationTracker } from './author-tracker';
 import { ConfigFileTracker } from './config-file';
 import { serverAliasInHeading } from './headings';
-import { mergeLifecycleSteps } from './interruptions';
+import { mergeLifecycleSteps } from './lifecycle-steps';
 import {
   hasCodeBlocks,
   hasRootPrompts,

@@ -2,7 +2,7 @@
 
 import { normalizeFullWidthSyntax } from '../console/full-width';
 import { matchesCommandName } from '../console/typed-command';
-import type { CommandLocation } from './author-session';
+import type { CommandLocation } from './author-tracker';
 import { COMMAND_DIRECTIVE_PATTERN, COMMENT_PATTERN } from './line-patterns';
 import { looksLikeCommand, rateProseLikelihood } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';

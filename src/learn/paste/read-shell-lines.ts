@@ -5,11 +5,11 @@ import { joinCommandLine } from '../console/command-line';
 import { normalizeFullWidthSyntax } from '../console/full-width';
 import { matchesCommandName } from '../console/typed-command';
 import { DEFAULT_REDIS_PORT, type PastedServerAlias, serverAliasForAddress } from './aliases';
-import { lifecycleStepsInProse, lifecycleStepsInShellLine } from './interruptions';
+import { lifecycleStepsInProse, lifecycleStepsInShellLine } from './lifecycle-steps';
 import { SHELL_LOOP_START_PATTERN } from './line-patterns';
 import type { PastedComposeService } from './lines';
 import type { PastedCommand } from './pasted-command';
-import { isRedisTrib, parsePastedClusterTool } from './read-tool';
+import { isRedisTrib, parsePastedClusterTool } from './read-cluster-tool';
 import type { LineSkipReason, PasteReaderState } from './reader-state';
 import {
   composeServiceToOneLine,

@@ -1,5 +1,5 @@
 import type { ServerCommandInfo } from '../console/command-list';
-import type { AuthorLocationTracker } from './author-session';
+import type { AuthorLocationTracker } from './author-tracker';
 import type { ConfigFileTracker } from './config-file';
 import type { SkippedPasteLine } from './paste';
 import type { TutorialCommandCollector } from './transcript';

@@ -12,7 +12,7 @@ import {
   parseServerAliasGroup,
   type ServerAliasGroup,
 } from './aliases';
-import type { ServerLifecycleStep } from './interruptions';
+import type { ServerLifecycleStep } from './lifecycle-steps';
 import {
   CLUSTER_TOOL_ERROR_PATTERN,
   masterAliasInSentinelReply,
@@ -20,7 +20,7 @@ import {
   roleInReplyLine,
 } from './line-patterns';
 import type { PastedCommand } from './pasted-command';
-import { withReshardAnswer } from './read-tool';
+import { withReshardAnswer } from './read-cluster-tool';
 
 /** Whose output the next line may be. */
 type ExpectedOutput =

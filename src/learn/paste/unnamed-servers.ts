@@ -14,7 +14,7 @@ import {
   serverAliasForAddressText,
   splitServerAlias,
 } from './aliases';
-import { DEFAULT_ADDRESS_ALIAS, DEFAULT_CLI_SERVER_ALIAS } from './author-session';
+import { DEFAULT_ADDRESS_ALIAS, DEFAULT_CLI_SERVER_ALIAS } from './author-tracker';
 import { serverAliasInHeading, type TutorialRole } from './headings';
 import { mayNotBeCommand, type PastedCommand, replicaOfMasterAlias } from './pasted-command';
 

@@ -4,6 +4,7 @@ import { debugOnError, errorMessage, warnOnError } from '../../core/model/failur
 import type { Log } from '../../core/model/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { interactiveRedisCliCommand } from '../../topologies/nodes/cli-command';
+import { CliPromptDriver } from './cli-prompt-driver';
 import {
   acquireCliContainer,
   mayRedirectToUnreachableLoopback,
@@ -11,7 +12,6 @@ import {
   readsCommandsFromInput,
 } from './container';
 import { type CliLogin, cliCommandForDiscoveredNode, PASSWORD_PROMPT_MARKER } from './redis-cli';
-import { CliPromptDriver } from './terminal-redirections';
 
 interface TerminalSize {
   readonly columns: number;

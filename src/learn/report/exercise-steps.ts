@@ -5,7 +5,11 @@ import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
 import { type ConsoleEntry, consolePromptOf, hasEntrySucceeded } from '../console/entry';
 import { INFO_REPLICATION_LINE_PATTERN } from '../goals/evidence';
 import type { ReportNodeInfo } from '../goals/layout';
-import { attributeCommandsToSteps, type CommandStepAttribution, isReadOnlyRefusal } from './exercise-credit';
+import {
+  attributeCommandsToSteps,
+  type CommandStepAttribution,
+  isReadOnlyRefusal,
+} from './command-attribution';
 
 /** How a report shows that a step was done. */
 interface StepDescription {

@@ -11,7 +11,7 @@ import type { OperationEffects, TopologySnapshot } from '../../core/model/snapsh
 import type { Spec } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { waitForLoadedTopology } from '../loaded-topology';
 import type { Proposal } from '../proposal';

@@ -2,7 +2,7 @@ import { aclEntryName, differingAclUsers } from '../../core/model/config/server-
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { findDataMasters } from '../backup/data-masters';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import { findMachineBlockingChange, lacksDockerContext } from '../create/unseen-machines';
+import { findMachineBlockingChange, lacksDockerContext } from '../create/unlisted-machines';
 import { isFullCache, type ServerMemory } from '../nodes/memory-limits';
 import type { RollingRestartChange, SettingValues } from '../servers/node-change';
 import { describeStillMigrating } from '../slots/plans/moves';

@@ -4,7 +4,7 @@ import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { respondingNodeHandles } from '../nodes/node-handle';
 import type { Work } from '../nodes/task';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';

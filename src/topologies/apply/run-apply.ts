@@ -10,7 +10,7 @@ import { describeMigrationProgress, type MigrationResult } from '../../core/mode
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { masterNameOf } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
 import { removeDumpsUnlessSavePoints } from '../data-files/discard-sync-snapshots';
 import { currentSpecOf } from '../export/current-spec';
@@ -19,15 +19,15 @@ import { isDataNodeHandle, type NodeHandle, respondingNodeHandles } from '../nod
 import { wrapServerError } from '../nodes/server-errors';
 import { addNodes, prepareNodeAddition, removeUnfinishedAddition } from '../scaling/add-nodes';
 import { missingIndexRemarks } from '../scaling/copy-settings';
-import { withoutReplicaMigration } from '../scaling/keep-roles';
 import type { NodeAdditionRequest } from '../scaling/plan-addition';
 import { removeUnneededNodes } from '../scaling/remove-node';
+import { withoutReplicaMigration } from '../scaling/replica-migration';
 import { finishOpenSlotMoves } from '../slots/close-migration';
 import { moveSlots } from '../slots/move-slots';
 import { slotsByMaster } from '../slots/plans/moves';
 import { runReadinessChecks } from '../verify/verify-topology';
 import { type ApplyPlan, type ApplyStep, describeDifference, type ResizeStep } from './apply-plan';
-import { ApplyProgressRecorder } from './change-record';
+import { ApplyProgressRecorder } from './apply-progress-recorder';
 import { changeSentinelSettings, configureDataNodes, SettingsRolledBackFailure } from './change-settings';
 import { describeApplySteps } from './describe-plan';
 import { assertAllNodesReady, planApply } from './plan-apply';

@@ -20,8 +20,8 @@ import { findMastersHoldingKeys } from './data-masters';
 import { findImportData } from './data-sources';
 import { importData } from './import-data';
 import { tryLoadSeedDirectly } from './load-seed';
-import { assertBackupCanReplaceData, singleShardBackupWarnings } from './one-shard';
 import { createTopologyFromBackup, type RestoreOutcome, restoreBackup } from './restore-backup';
+import { assertBackupCanReplaceData, singleShardBackupWarnings } from './single-shard-backup';
 
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
 export async function backUpTopology(

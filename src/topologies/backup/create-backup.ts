@@ -33,12 +33,16 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { RedisServerAccess, ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import type {
+  RedisServerAccess,
+  ServerAndContainerAccess,
+  TopologyReader,
+} from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { backupFilesLabels, backupRecordLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
 import { createUnreplicatedWritesFile } from '../../core/stored/write-list-file';
-import { readUnreplicatedWrites } from '../backlog/read-own-writes';
+import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import {
   assertNoNewerSnapshot,
   type DumpFileLocation,

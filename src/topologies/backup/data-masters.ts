@@ -8,7 +8,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf, topologyStructure } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { readContainerImageName } from '../servers/running-image';
 
 /** A topology and the masters that hold its data, as they have just reported. */

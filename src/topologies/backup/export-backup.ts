@@ -11,13 +11,13 @@ import { formatBytes } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import type { EngineAccess } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
 import type { Work } from '../nodes/task';
 import { ensureImage } from '../servers/inspect-image';
 import { backupShardPath, backupVolumeName, DUMP_FILE, isRdbName, totalBackupBytes } from './backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from './backup-volume';
-import { singleShardBackupWarnings } from './one-shard';
 import { createCopyProgressReporter } from './restore/progress';
+import { singleShardBackupWarnings } from './single-shard-backup';
 
 /**
  * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names

@@ -11,7 +11,7 @@ import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { backupFilesLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
 import { sum } from '../nodes/keyspace';
@@ -23,7 +23,7 @@ import {
   type SnapshotFiles,
 } from './backup-layout';
 import { withBackupVolume } from './backup-volume';
-import { assertSnapshotHeadsLoadable } from './check-beginning';
+import { assertSnapshotHeadsLoadable } from './check-snapshot-heads';
 import { tryDeleteBackup } from './create-backup';
 import { measureDataFile, readDataChunks } from './data-file';
 import { findDataMasters, oldestOrNewestMasterImage } from './data-masters';

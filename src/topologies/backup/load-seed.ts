@@ -6,14 +6,14 @@ import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failur
 import { LockLostFailure } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { EngineAccess } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
 import { CreationRestartNeededFailure } from '../create/create-topology';
 import { readDumpFileLocation, waitForSnapshot } from '../data-files/consistent-save';
 import { queryConfigValue, runInDatabase } from '../nodes/keyspace';
 import { isExpectedError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
 import { DUMP_FILE } from './backup-layout';
-import { assertSnapshotHeadsLoadable } from './check-beginning';
+import { assertSnapshotHeadsLoadable } from './check-snapshot-heads';
 import { measureDataFile } from './data-file';
 import { findDataMasters } from './data-masters';
 import type { ImportData, ImportSource } from './data-sources';

@@ -14,7 +14,7 @@ import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { TRAFFIC_SENDER_ID_KEY } from '../../core/model/sample-traffic';
 import { type Text, text } from '../../core/model/text';
 import { withMinimumNodeCounts } from '../../core/model/validate-spec';
-import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { hasKeysFunctionsOrIndexes } from '../compare-data/non-key-data';
 import { withFreePortRanges } from '../create/choose-ports';
 import { createTopology } from '../create/create-topology';

@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { clusterViewOf } from '../../core/model/cluster-facts';
-import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/beside-keys';
+import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/non-key-data';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { type ConnectedServer, queryInfo, scanKeys } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';

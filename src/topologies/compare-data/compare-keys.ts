@@ -10,6 +10,7 @@ import {
   replyItems,
   tryInDatabase,
 } from '../nodes/keyspace';
+import { readDigestsWithoutScript, readDumpDigests } from './client-side-digests';
 import {
   type ComparedServer,
   type DigestRequest,
@@ -17,7 +18,6 @@ import {
   NO_KEY_DIGEST,
   readScriptDigests,
 } from './key-digests';
-import { readDigestsWithoutScript, readDumpDigests } from './plain-digests';
 
 /**
  * How a copy has a key of the original. `extra`: only the copy has it. `changing`: it has changed on the original meanwhile.

@@ -4,7 +4,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';

@@ -1,7 +1,7 @@
 /** The data that a server keeps besides its keys: function libraries and search indexes. */
 
-import { hasSearchModule } from '../../core/model/parse/beside-keys';
 import { keyCountIn } from '../../core/model/parse/info';
+import { hasSearchModule } from '../../core/model/parse/non-key-data';
 import type { RedisCommand } from '../../core/redis/reply';
 import {
   type ConnectedServer,

@@ -27,8 +27,8 @@ import { nodeCount, type Spec, sharesNetworkNamespace } from '../../core/model/s
 import { type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
 import { specProblems } from '../../core/model/validate-spec';
+import type { NodeProvisioner, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { withHostClientsIfNeeded } from '../../core/monitor/reachability';
-import type { NodeProvisioner, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { buildTopologyLabels, type TopologyLabels } from '../../core/stored/labels';
 import { createRestoreLoaderUser } from '../lockout/lockout';

@@ -4,13 +4,13 @@
  */
 
 import type { Application } from '../../core/application';
-import { isThisProcessInContainerOf } from '../../core/docker/networks/own-container';
+import { isThisProcessInContainerOf } from '../../core/docker/networks/runs-in-container';
 import { findPublishedAddress, type PublishedAddress } from '../../core/model/addresses/addresses';
 import { Cancelled, describeWithCause, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { hasLocalBridgeInterface, type ServerTarget } from '../../core/redis/dial';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';

@@ -10,7 +10,7 @@ import { requireTopologyExists } from '../../core/model/failure';
 import { quoteConfigString } from '../../core/model/quoting';
 import type { Spec } from '../../core/model/spec';
 import { dataNodes } from '../../core/model/topology';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { readAclUsers, runCommandBatches } from '../lockout/admit-clients';
 import {
   aclCommandRules,

@@ -3,7 +3,7 @@ import { readLogTail } from '../../core/docker/containers/logs';
 import { writeContainerFiles } from '../../core/docker/files/files';
 import { readServerStartup, type ServerStartup } from '../../core/docker/servers/read-startup';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { settleAll } from '../nodes/wait';
 import { SERVER_ONLY_FILE_ATTRIBUTES } from '../servers/inspect-image';
 import { readDumpFileLocation, removeDumpUnlessSavePoints, type SnapshotServer } from './consistent-save';

@@ -11,7 +11,7 @@ import { findFreeName } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findFreePorts, highestUsablePort } from '../create/choose-ports';
 import type { Task } from '../nodes/task';
-import { readSpecIfNeverUsed } from '../rebuild/unused-remains';
+import { readSpecIfNeverUsed } from '../rebuild/interrupted-creation';
 import { readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { createCertificateAuthority } from '../tls/authority';
 import {

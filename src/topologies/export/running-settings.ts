@@ -13,7 +13,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readServerSettings } from '../nodes/server-settings';
 import { settleAll } from '../nodes/wait';
 import { readSettingsOfFreshServer } from '../servers/manual-changes';

@@ -5,7 +5,7 @@ import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
-import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { compareReplicaWithMaster } from '../compare-data/compare-replica';
 import {

@@ -4,7 +4,7 @@ import { parseClientList } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, refusesOurPassword, sentinelNodes } from '../../core/model/topology';
-import type { RedisServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { settleAll } from '../nodes/wait';
 import {
   assertPasswordAccepted,

@@ -18,6 +18,7 @@ import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
 import type { Task, Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
+import { backUpOverwrittenNodes } from './back-up-overwritten';
 import { checkFailoverReadiness, probeReplicaOfRefusal, readEvictionsAndRemarks } from './check-readiness';
 import { promoteClusterReplica } from './cluster-failover';
 import {
@@ -27,7 +28,6 @@ import {
   type PromotionPlan,
   toNodeRef,
 } from './failover-plan';
-import { backUpOverwrittenNodes } from './keep-overwritten';
 import { planPromotions } from './plan-failover';
 import { reconfigureStoppedAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
 import { createRoleSaver } from './save-roles';

@@ -9,7 +9,7 @@ import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readStartConfigs } from '../nodes/start-config';
 import { type FailoverStepLog, replicaWasLoadingRemark } from './switch-roles';
 

@@ -10,7 +10,7 @@ import type { NodeRef } from '../../core/model/node-ref';
 import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { slotOwningMasters } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { waitForNodesToLoad } from '../nodes/await-loading';
 import { createFailoverNodeResolver } from '../nodes/node-handle';
 import { rethrowAsFailure, retryableFailure } from '../nodes/server-errors';

@@ -8,7 +8,7 @@ import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { readRemonitorCommands } from '../create/configure-sentinels';
 import { type FailoverNode, handleHasAddress, readSentinelView } from '../nodes/node-handle';

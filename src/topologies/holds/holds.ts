@@ -18,7 +18,7 @@ import { errorMessage, warnOnError } from '../../core/model/failure';
 import { FAILOVER_HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readHoldSetting } from '../nodes/node-state';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';

@@ -24,13 +24,13 @@ import {
   sentinelViewsOf,
 } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../core/wait';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
+import { undisputedMasterOf } from '../nodes/master-status';
 import { hasNodeReachedPosition, readHoldSetting } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { isServerRequestError } from '../nodes/server-errors';
-import { undisputedMasterOf } from '../nodes/succession';
 import type { Task, Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 

@@ -8,7 +8,7 @@ import { Failure } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { EngineAccess } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
 import type { RedisCommand } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import {

@@ -2,7 +2,7 @@ import { warnOnError } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { readUnreplicatedWrites } from '../backlog/read-own-writes';
+import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { findReplacedMasters } from './replaced-masters';
 
 /**

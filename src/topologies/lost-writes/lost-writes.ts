@@ -14,7 +14,7 @@ import { type Text, text } from '../../core/model/text';
 import { describeWriteCount } from '../../core/model/write-count';
 import { activityEventText } from '../../core/stored/event-texts';
 import { parseUnreplicatedWritesFile, UNREPLICATED_WRITES_FILE } from '../../core/stored/write-list-file';
-import { readUnreplicatedWrites } from '../backlog/read-own-writes';
+import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { BACKUP_MOUNT_DIR, backupVolumeName } from '../backup/backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from '../backup/backup-volume';
 import { findHelperImage } from '../backup/export-backup';

@@ -7,7 +7,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { keyCountOf, requireContainer } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import {
   containsAllDataOf,
   haveSameContents,

@@ -1,4 +1,4 @@
-import { DataCopyComparer } from './copy-order';
+import { DataCopyComparer } from './data-copy-comparer';
 import type { ShardAction, ShardDecision } from './decision';
 import { planShardStart } from './plan-start';
 import { planShardRestart, planShardStop } from './plan-stop';

@@ -12,9 +12,9 @@ import {
   otherNodesInContainer,
   requireContainer,
 } from '../../core/model/topology';
-import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
+import { masterNamedBySentinels } from '../nodes/master-status';
 import { shardOfNode } from '../nodes/shard-roles';
-import { masterNamedBySentinels } from '../nodes/succession';
 import { settleAll } from '../nodes/wait';
 
 /** The data nodes of a shard that have containers. */

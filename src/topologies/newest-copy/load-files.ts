@@ -14,7 +14,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import { isServerProgram } from '../../core/startup/images';
-import { AOF_REPLAY_CONFIG } from '../data-files/replay';
+import { AOF_REPLAY_CONFIG } from '../data-files/aof-replay';
 import { snapshotLoadFailure } from '../nodes/load-failure';
 import { startTemporaryServer, type TemporaryServer } from '../servers/temporary-server';
 

@@ -1,4 +1,4 @@
-import type { DataCopyComparer } from './copy-order';
+import type { DataCopyComparer } from './data-copy-comparer';
 import type { ShardActionPlan, ShardDataLoss, ShardStartAction, ShardStep } from './decision';
 import {
   isRunningMaster,

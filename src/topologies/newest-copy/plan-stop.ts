@@ -1,4 +1,4 @@
-import { type DataCopyComparer, wasDataChangedLater } from './copy-order';
+import { type DataCopyComparer, wasDataChangedLater } from './data-copy-comparer';
 import type {
   ShardActionPlan,
   ShardDataLoss,

@@ -32,16 +32,16 @@ import {
 import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
 import { isFailure, warnOnError } from '../../core/model/failure';
 import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
-import { hasSearchModule, INDEX_COUNT_FIELD } from '../../core/model/parse/beside-keys';
 import {
   type InfoFields,
   keyCountIn,
   parseReplicationFacts,
   parseServerFacts,
 } from '../../core/model/parse/info';
+import { hasSearchModule, INDEX_COUNT_FIELD } from '../../core/model/parse/non-key-data';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, masterOf, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { hasLeftoverSyncSnapshot, MAX_SYNC_LOG_LINES } from '../data-files/discard-sync-snapshots';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { readNodeInfo } from '../nodes/node-state';

@@ -9,7 +9,7 @@ import type { Log } from '../../core/model/log';
 import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { writePauseCommands } from '../nodes/pause-commands';

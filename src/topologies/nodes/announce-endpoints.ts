@@ -5,7 +5,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { createNodeHandles, type NodeHandle } from './node-handle';
 import { ConditionNotMet, waitUntil } from './wait';

@@ -4,7 +4,7 @@ import { joinNames } from '../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import type { Task } from './task';
 import { ConditionNotMet, waitUntil } from './wait';
 import { waitForSlowNodes } from './wait-for-slow-nodes';

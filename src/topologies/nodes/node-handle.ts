@@ -12,7 +12,7 @@ import type {
 } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, observedRole, requireContainer } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { type RedisReply, ServerError } from '../../core/redis/reply';

@@ -5,7 +5,7 @@ import { Failure, isFailure, warnOnError } from '../../core/model/failure';
 import type { ContainerNode, NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 
 /** How many lines of a log are read unless the user says otherwise. */
 export const DEFAULT_LOG_LINES = 1000;

@@ -4,7 +4,7 @@ import type { Hold } from '../../core/model/observed/hold';
 import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { infoShowsPositionReached } from './master-data';

@@ -4,7 +4,7 @@ import { parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Persistence } from '../../core/model/spec';
-import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { hasAofWriteError } from './master-data';
 import type { NodeInTopology } from './node-handle';

@@ -2,7 +2,7 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { timeSeriesNeedsClusterRefresh } from '../../core/model/observed/time-series';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { isLoadingError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';

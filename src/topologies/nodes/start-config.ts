@@ -15,7 +15,11 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, observedRole } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import type { EngineAccess, RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type {
+  EngineAccess,
+  RedisServerAccess,
+  ServerAndContainerAccess,
+} from '../../core/monitor/monitor-interfaces';
 import { OFFICIAL_ENTRY_POINT } from '../../core/startup/images';
 import { settleAll } from './wait';
 

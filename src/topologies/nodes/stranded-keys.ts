@@ -3,7 +3,7 @@ import { serverLacks } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys';
 
 /**

@@ -1,6 +1,6 @@
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 
 /** The context that an operation passes to its steps. */
 export interface Work<Monitor = ServerAndContainerAccess> {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hasSlowNodes } from '../../core/model/answers/slow-nodes';
 import { throwIfCancelled } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 
 /** Queries a topology until each of its nodes has answered, or counts as down. @throws Failure, Cancelled */
 export async function waitForSlowNodes(

@@ -8,11 +8,11 @@ import { takeWorkLease } from '../../core/locks/work-lease';
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { cancelableDelay } from '../../core/wait';
 import type { Work } from '../nodes/task';
-import { cleanUpAbandonedOperations } from './ended-work';
+import { cleanUpAbandonedOperations } from './abandoned-operations';
 import type { OperationRun } from './operation-run';
 
 /** How long an operation waits for another of its kind. */

@@ -26,7 +26,7 @@ import { clientAddressOf, parseClientList } from '../../core/model/parse/client-
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, replicationOf, requireContainer } from '../../core/model/topology';
-import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { isServerRequestError, rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';

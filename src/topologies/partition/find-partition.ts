@@ -16,7 +16,7 @@ import { swarmMachinesOf } from '../../core/model/machines';
 import { isRunningOrPaused } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, hostOf, observedRole } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { settleAll } from '../nodes/wait';
 
 export interface DetectedPartition {

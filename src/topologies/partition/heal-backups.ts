@@ -9,9 +9,9 @@ import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
-import { readUnreplicatedWrites } from '../backlog/read-own-writes';
+import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { backUpNode, tryDeleteBackup } from '../backup/create-backup';
-import { ShardAnalyzer } from '../newest-copy/shard-reader';
+import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
 import type { Task } from '../nodes/task';
 import { otherNodesInShard } from './plan-heal';
 

@@ -11,7 +11,7 @@ import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
 import { describeWriteCount, type WriteCount } from '../../core/model/write-count';
 import { selectNode } from '../../core/select-node';
-import { readUnreplicatedWrites } from '../backlog/read-own-writes';
+import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { settleAll } from '../nodes/wait';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';

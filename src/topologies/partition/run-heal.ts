@@ -31,7 +31,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import { hostOf, mastersOf, observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
 import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND } from '../nodes/commands';
@@ -42,10 +42,10 @@ import { clearPartitionRecord, reconnectCutOffNodes } from './cut';
 import { lossesOfDemotedMasters } from './demoted-masters';
 import { detectPartition } from './find-partition';
 import { type NodeBackup, PartitionHealBackups } from './heal-backups';
-import { readSafeResumeDeadline } from './master-trust';
 import { PausedMasters } from './paused-masters';
 import { type DataAtRisk, findReplacingMaster, type HealPlan, mastersAtRisk, planHeal } from './plan-heal';
 import { findExitedMasters, lossesOfExitedMasters } from './restarted-masters';
+import { readSafeResumeDeadline } from './safe-resume';
 import {
   holdOutdatedReplicas,
   recreateRemovedNodes,

@@ -22,7 +22,7 @@ import {
   sentinelNodes,
 } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { poll } from '../../core/wait';
 import { hasAutomaticFailover, holdReplicaFromPromotion } from '../holds/holds';
 import { releaseHolds } from '../holds/release-holds';
@@ -30,7 +30,7 @@ import type { Remark } from '../nodes/remark';
 import type { Task, Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import { findStoppedNodeIds, startNodes, stopAndRebuild } from '../start-stop/lifecycle';
-import { resumePausedSentinels } from '../start-stop/misled-sentinels';
+import { resumePausedSentinels } from '../start-stop/outdated-sentinels';
 import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-starter';
 import { confirmNodesStarted } from '../verify/node-states';
 import { findReplacingMaster, masterWithHighestEpochFor } from './plan-heal';

@@ -1,13 +1,13 @@
 import { portRangeOf, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { removeAndWaitForPortRelease, withFreePortRanges } from '../create/choose-ports';
 import { createTopology, type InitialDataLoader } from '../create/create-topology';
 import { createSecrets } from '../create/new-secrets';
 import { formatPortRange } from '../create/spec-summary';
 import type { Task } from '../nodes/task';
 import { removeTopologyResources } from '../removal/remove-topology';
-import { assertCreationNotRunning, readSpecIfNeverUsed } from './unused-remains';
+import { assertCreationNotRunning, readSpecIfNeverUsed } from './interrupted-creation';
 
 const formatPorts = (spec: Spec): string =>
   [

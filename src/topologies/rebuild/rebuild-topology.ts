@@ -15,8 +15,12 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetworkNamespace } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { hasConfigRewriteHeader } from '../../core/monitor/listing/completion-marks';
-import type { NodeProvisioner, ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import { hasConfigRewriteHeader } from '../../core/monitor/listing/completion-tracker';
+import type {
+  NodeProvisioner,
+  ServerAndContainerAccess,
+  TopologyReader,
+} from '../../core/monitor/monitor-interfaces';
 import { readNodeVolume } from '../../core/stored/node-volumes';
 import { recoverNodeLabels, specFromNodeFiles } from '../../core/stored/recover-labels';
 import { writeCompletionMarker } from '../create/create-topology';

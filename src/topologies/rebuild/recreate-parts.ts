@@ -24,7 +24,7 @@ import type { ContainerSettings } from '../../core/model/container-settings';
 import type { OperationContext } from '../../core/model/operation-context';
 import { networkHolderName } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import {
   buildNodeLabels,
   buildTopologyLabels,

@@ -11,7 +11,7 @@ import { swarmMachinesOf } from '../../core/model/machines';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
 import { forEachLimit, settleAll } from '../nodes/wait';
 

@@ -12,7 +12,7 @@ import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { LABEL } from '../../core/stored/labels';
 import { checkSwarmNetwork } from '../create/check-network';

@@ -12,7 +12,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduceSentinels, makeSentinelMonitorMaster } from '../create/configure-sentinels';
 import { VERIFICATION_TIMEOUT_MS, writeCompletionMarker } from '../create/create-topology';

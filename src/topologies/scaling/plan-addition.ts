@@ -11,7 +11,7 @@ import { MAX_NODES } from '../../core/model/validate-spec';
 import type { AddressAllocation } from '../create/address-allocation';
 import { assignNodesToMachines } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
-import { findMachineBlockingChange } from '../create/unseen-machines';
+import { findMachineBlockingChange } from '../create/unlisted-machines';
 import { createFailoverStep, type FailoverStep, setQuorumStep } from '../failover/failover-plan';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
 

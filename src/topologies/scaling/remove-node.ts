@@ -23,7 +23,7 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/mod
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { isLoadingError } from '../../core/redis/reply';
 import { LABEL } from '../../core/stored/labels';
 import { waitForLinkUp } from '../create/configure-replication';
@@ -48,9 +48,9 @@ import { runReadinessChecks } from '../verify/verify-topology';
 import { makeClusterForgetNodes, makeSentinelsForgetNodes } from './forget-nodes';
 import { clusterReplicate, FULL_SYNC_TIMEOUT_MS } from './join-cluster';
 import { setSentinelQuorum } from './join-nodes';
-import { withoutReplicaMigration } from './keep-roles';
 import { describeLastCopyLoss } from './last-copy';
 import { type NodeRemovalPlan, planNodeRemoval, type RemovalStrategy } from './plan-removal';
+import { withoutReplicaMigration } from './replica-migration';
 
 /**
  * Removes a node from a topology, with its container and volume. First its role is reassigned: a master fails over, or

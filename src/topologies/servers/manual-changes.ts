@@ -7,7 +7,7 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { requireContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readServerSettings } from '../nodes/server-settings';
 import { dataNodeConf } from '../server-config/server-config';
 import { readImageStartOptions, readServerVersion } from './inspect-image';

@@ -15,7 +15,7 @@ import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { TarFile } from '../../core/model/util/tar-file';
-import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';

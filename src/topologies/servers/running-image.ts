@@ -5,7 +5,7 @@ import { inspectImage } from '../../core/docker/images/images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, requireContainer } from '../../core/model/topology';
-import type { EngineAccess } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
 
 /** The id of the image that a name means now; undefined if the engine has none. @throws Failure, Cancelled */
 export function imageIdOf(engine: Engine, image: string, signal?: AbortSignal): Promise<string | undefined> {

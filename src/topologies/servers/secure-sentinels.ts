@@ -15,7 +15,7 @@ import {
 import { SENTINEL_ADMIN_USER } from '../../core/model/secrets';
 import type { ContainerNode } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { allowsAllWithoutPassword } from '../../core/stored/node-files';
 import { isExpectedError } from '../nodes/server-errors';

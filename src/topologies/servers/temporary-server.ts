@@ -12,7 +12,7 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { buildServerTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
 import { hasLoggedFatalError } from '../nodes/load-failure';

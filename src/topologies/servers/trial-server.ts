@@ -9,7 +9,7 @@ import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { quoteConfigArg, quoteShellArg } from '../../core/model/quoting';
 import { text } from '../../core/model/text';
 import { requireContainer, usesTls } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { findStartupError, snapshotLoadFailure } from '../nodes/load-failure';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { serverStartCommand } from '../server-config/server-config';

@@ -21,9 +21,9 @@ import {
   SlotHandoverGuard,
   withWritesPaused,
 } from './handover-guard';
-import { KeysMissingFailure, readKeyRemovalCounters } from './key-ledger';
 import type { MigrationContext } from './migrate';
 import { MAX_RESENDS, type MigrationNode, type MigrationNodePool, ownsAnySlot } from './migration-node';
+import { KeysMissingFailure, readKeyRemovalCounters } from './moved-key-verifier';
 import { atomicBatchesOf, losesRejectedMigrationKeys, parseMigrationTasks } from './plans/migration-method';
 
 const POLL_INTERVAL_MS = 20;

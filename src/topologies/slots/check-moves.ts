@@ -3,7 +3,7 @@ import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { MigrationMethod, SlotMove } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { listSearchIndexes } from '../compare-data/non-key-data';
 import { rethrowAsFailure } from '../nodes/server-errors';
@@ -12,8 +12,8 @@ import { assertMigrationNodesWritable, probeWriteRefusal } from './accepts-write
 import { copyNonKeyData, planNonKeyDataCopy, preserveNonKeyData } from './copy-non-key-data';
 import { countKeysOfMoves, type SlotMoveWithKeyCounts } from './count-keys';
 import type { MigrationContext } from './migrate';
+import { MigrationMemoryGuard } from './migration-memory-guard';
 import { checkWithMigrationNodes, type MigrationNodePool, toConnectedServer } from './migration-node';
-import { MigrationMemoryGuard } from './migration-room';
 import {
   chooseSupportedMigrationMethod,
   losesRejectedMigrationKeys,

@@ -6,7 +6,7 @@ import { toSlotRanges } from '../../core/model/slot-ranges';
 import type { MigrationResult } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Work } from '../nodes/task';
@@ -22,7 +22,6 @@ import {
   totalKeysOf,
 } from './count-keys';
 import { assertKeysOnlyInDb0, KEYS_PER_LISTING, moveKeyByKey, type SlotTransferKind } from './key-by-key';
-import { KeysMissingFailure } from './key-ledger';
 import { waitForBusMessagesFrom } from './late-gossip';
 import { listSlotKeys } from './list-keys';
 import { ignoreCancelled, type MigrationContext, runMigration } from './migrate';
@@ -37,6 +36,7 @@ import {
   setSlotStates,
 } from './migration-node';
 import { DEFAULT_BLOCK_BUDGET_MS } from './move-slots';
+import { KeysMissingFailure } from './moved-key-verifier';
 import { GENTLE_MIGRATION_PACE, MigrateCallSizer, type SlotWithKeyCount } from './plans/migration-method';
 import { movesOfSlots } from './plans/moves';
 import {

@@ -12,7 +12,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import { distinctBy, getOrCreate } from '../../core/model/util/collections';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import type { NonKeyData } from '../compare-data/libraries-and-indexes';
 import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/non-key-data';

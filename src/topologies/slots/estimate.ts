@@ -10,7 +10,7 @@ import {
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
-import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { chooseSafeMigrationMethod } from './check-moves';
 import { countKeysOfMoves, totalKeysOf } from './count-keys';

@@ -5,7 +5,7 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import { type AtomicMigrationJob, parseAtomicMigrationJobs } from '../../core/model/parse/slot-jobs';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';

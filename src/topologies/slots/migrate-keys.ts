@@ -5,10 +5,10 @@ import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
 import { retryableFailure } from '../nodes/server-errors';
-import { remainingKeysCommand, type UnconfirmedKeys } from './keys-in-doubt';
 import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
 import { classifyMigrateError } from './plans/migration-method';
+import { remainingKeysCommand, type UnconfirmedKeys } from './unconfirmed-keys';
 
 /** How long a source may wait for a silent target. It serves no clients in the meantime. */
 const TARGET_TIMEOUT_MS = 500;

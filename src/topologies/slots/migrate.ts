@@ -24,19 +24,19 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { mastersOf, observedRole } from '../../core/model/topology';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { createClusterHoldRecorder, type HoldRecorder } from '../holds/holds';
 import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
 import { WritesAtRiskFailure } from './handover-guard';
-import { KeysMissingFailure, MovedKeyVerifier } from './key-ledger';
-import { UnconfirmedKeys } from './keys-in-doubt';
 import { formatKeyForMessage } from './migrate-keys';
+import { MigrationMemoryGuard } from './migration-memory-guard';
 import { MigrationNodePool } from './migration-node';
-import { MigrationMemoryGuard } from './migration-room';
+import { KeysMissingFailure, MovedKeyVerifier } from './moved-key-verifier';
 import type { SourceAndTarget } from './plans/migration-method';
 import { describeUnconfirmedMove, movesOfSlots } from './plans/moves';
+import { UnconfirmedKeys } from './unconfirmed-keys';
 
 const PROGRESS_INTERVAL_MS = 250;
 

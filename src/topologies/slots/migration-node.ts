@@ -7,7 +7,7 @@ import { includesSlot } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/read-only-commands';

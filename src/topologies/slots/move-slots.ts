@@ -3,7 +3,7 @@ import { nothingChangedFailure } from '../../core/model/failure';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { MigrationMethod, MigrationResult, SlotMove } from '../../core/model/slots/migration-progress';
 import { text } from '../../core/model/text';
-import { findClusterSearchProblems } from '../nodes/modules';
+import { findClusterSearchProblems } from '../nodes/search-problems';
 import type { Work } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
 import { assertMigrationNodesWritable } from './accepts-writes';

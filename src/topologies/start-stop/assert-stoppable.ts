@@ -3,7 +3,7 @@ import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { readPersistence } from '../nodes/persistence';

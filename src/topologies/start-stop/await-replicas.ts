@@ -4,7 +4,7 @@ import type { InfoFields } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../core/wait';
 import { nodeIdsInSameContainers, shardsContainingNodes } from '../newest-copy/find-shards';
 import { readNodeInfo } from '../nodes/node-state';

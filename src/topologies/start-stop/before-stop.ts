@@ -1,5 +1,5 @@
 /**
- * The checks and precautions before the first of some nodes stops. master-guard.ts decides again when writes are
+ * The checks and precautions before the first of some nodes stops. master-stop-guard.ts decides again when writes are
  * paused.
  */
 
@@ -14,7 +14,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf, observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../core/wait';
 import { assertNoOpenSlots } from '../failover/plan-failover';
 import { runFailover } from '../failover/run-failover';
@@ -28,10 +28,10 @@ import {
   topologiesContainingNodes,
 } from '../newest-copy/find-shards';
 import { recordDataLossConsent } from '../newest-copy/record-stop';
-import { ShardAnalyzer } from '../newest-copy/shard-reader';
+import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
+import { replicaKnowsOpenSlots } from '../nodes/master-status';
 import type { Remark } from '../nodes/remark';
 import { shardOfNode } from '../nodes/shard-roles';
-import { replicaKnowsOpenSlots } from '../nodes/succession';
 import type { Task, Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { finishOpenSlotMoves } from '../slots/close-migration';

@@ -1,7 +1,7 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { warnOnError } from '../../core/model/failure';
 import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { topologiesContainingNodes } from '../newest-copy/find-shards';
 import type { Remark } from '../nodes/remark';
 import type { Work } from '../nodes/task';

@@ -12,7 +12,7 @@ import { nodeCount, type Spec } from '../../core/model/spec';
 import { render, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
-import type { NodeProvisioner, RedisServerAccess } from '../../core/monitor/roles';
+import type { NodeProvisioner, RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { withFreePortRanges } from '../create/choose-ports';
 import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
@@ -29,13 +29,13 @@ import { refreshTimeSeriesClusterMap } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
 import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
+import { removeUnusedNetwork } from '../rebuild/interrupted-creation';
 import { beyondRepairFailure } from '../rebuild/rebuild-topology';
-import { removeUnusedNetwork } from '../rebuild/unused-remains';
 import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
 import { confirmNodesStarted } from '../verify/node-states';
 import { checkContainersRunning, runReadinessChecks, verifyRunningNodes } from '../verify/verify-topology';
 import { startNodes, stopAndRebuild } from './lifecycle';
-import { resumePausedSentinels } from './misled-sentinels';
+import { resumePausedSentinels } from './outdated-sentinels';
 
 /** Restarted servers load their data, and replicas reconnect. */
 const READY_TIMEOUT_MS = 60_000;

@@ -12,7 +12,7 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readFreezeRecord, readNodeStartup } from '../newest-copy/read-member';
 import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { isServerRequestError } from '../nodes/server-errors';

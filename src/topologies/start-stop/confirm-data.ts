@@ -4,7 +4,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import {
   checkDataAfterRestart,
   infoShowsPositionReached,

@@ -8,7 +8,7 @@ import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findNodeAt, masterChosenBySentinels, masterOf, slotOwningMasters } from '../../core/model/topology';
-import type { TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { waitWhile } from '../../core/wait';
 import { isFailoverBeforePromotion } from '../failover/sentinel-reset';
 import { findFailingOverSentinel } from '../nodes/shard-roles';

@@ -10,7 +10,7 @@ import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf, rootMaster } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { backUpNode } from '../backup/create-backup';
 import { FOLLOW_NOBODY_COMMAND, replicaOfCommand, toNodeRef } from '../failover/failover-plan';
 import { reconfigureStoppedAsReplicas } from '../failover/rejoin-as-replica';

@@ -15,7 +15,7 @@ import { errorMessage, warnOnError } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import { observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
 import { areWritesPaused } from '../../core/redis/queries/query-access';
 import { timeLimits } from '../../core/time-limits';

@@ -10,7 +10,7 @@ import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { releaseHolds } from '../holds/release-holds';
 import type { Remark } from '../nodes/remark';
 import { runOperation } from '../run-operation';
-import { resumePausedSentinels } from './misled-sentinels';
+import { resumePausedSentinels } from './outdated-sentinels';
 
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.

@@ -35,14 +35,14 @@ import type {
   NodeProvisioner,
   ServerAndContainerAccess,
   TopologyReader,
-} from '../../core/monitor/roles';
+} from '../../core/monitor/monitor-interfaces';
 import { discardLeftoverSyncSnapshots } from '../data-files/discard-sync-snapshots';
 import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
 import { nodeIdsInSameContainers, topologiesContainingNodes } from '../newest-copy/find-shards';
 import { readInfoBeforeStop, recordStopPosition } from '../newest-copy/record-stop';
+import { failureDetectionMs } from '../nodes/master-status';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
-import { failureDetectionMs } from '../nodes/succession';
 import type { Task, Work } from '../nodes/task';
 import { ConditionNotMet, forEachLimit, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';

@@ -4,12 +4,12 @@ import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../core/wait';
 import { type ShardActionPlan, type ShardStartAction, shardStepsOfKind } from '../newest-copy/decision';
 import { describeShardLoss } from '../newest-copy/describe-loss';
 import { findShards } from '../newest-copy/find-shards';
-import { ShardAnalyzer } from '../newest-copy/shard-reader';
+import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';

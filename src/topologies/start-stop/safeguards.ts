@@ -18,7 +18,7 @@ import { type ShardStep, shardStepsOfKind } from '../newest-copy/decision';
 import { stopMasterFirstAdvice } from '../newest-copy/describe-loss';
 import { readClusterViewOrFile } from '../newest-copy/find-shards';
 import { withInfoReply } from '../newest-copy/read-member';
-import { ShardAnalyzer } from '../newest-copy/shard-reader';
+import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
 import { queryInfo, scanKeys } from '../nodes/keyspace';
 import type { Remark } from '../nodes/remark';
 import { wrapServerError } from '../nodes/server-errors';

@@ -19,7 +19,7 @@ import {
   promotedReplicaIn,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import type { RedisServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { waitWhile } from '../../core/wait';
 import {
   isFailoverBeforePromotion,

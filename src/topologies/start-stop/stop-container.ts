@@ -4,13 +4,13 @@ import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readInfoBeforeStop, recordStopPosition } from '../newest-copy/record-stop';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import { type NodeInTopology, readRole } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import type { Work } from '../nodes/task';
-import type { ServerStopPolicy } from './master-guard';
+import type { ServerStopPolicy } from './master-stop-guard';
 import { takeServersDown } from './take-down';
 
 /** The servers in some containers, as they reply now. Each topology is asked once. @throws Failure */

@@ -3,7 +3,7 @@ import { debugOnError, warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';

@@ -22,8 +22,8 @@ import {
   requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
-import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/lookup-stalls';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
+import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/dns-stall-detector';
 import { isFailoverBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError } from '../nodes/server-errors';

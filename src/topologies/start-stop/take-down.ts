@@ -10,7 +10,7 @@ import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
 import { verifyDataAfterRestart } from './confirm-data';
-import { MasterStopGuard, type ServerStopPolicy } from './master-guard';
+import { MasterStopGuard, type ServerStopPolicy } from './master-stop-guard';
 import { saveRdbWithoutWritePause } from './stopping-server';
 
 /** The caller's actions on the container. */

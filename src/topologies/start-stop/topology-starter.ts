@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, masterChosenBySentinels } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { NoRoute } from '../../core/redis/dial';
 import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
@@ -26,9 +26,9 @@ import { releaseHolds } from '../holds/release-holds';
 import { type ShardStep, shardStepsOfKind } from '../newest-copy/decision';
 import { inspectNodeData } from '../newest-copy/read-member';
 import { recordDataLossConsent } from '../newest-copy/record-stop';
+import { masterNamedBySentinels } from '../nodes/master-status';
 import type { Remark } from '../nodes/remark';
 import { isServerRequestError, rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
-import { masterNamedBySentinels } from '../nodes/succession';
 import type { Task } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
@@ -41,7 +41,7 @@ import {
   redirectFromOldMaster,
   roleNotSetMessage,
 } from './follow-master';
-import { informSentinelsOfMaster, withOutdatedSentinelsPaused } from './misled-sentinels';
+import { informSentinelsOfMaster, withOutdatedSentinelsPaused } from './outdated-sentinels';
 import { planShardStartsWithoutLoss, type ShardStartPlan, type StartNodesOptions } from './prepare-starts';
 import { failBackToOriginalMaster, promoteBeforeStart } from './roles-at-start';
 import { backUpKeysInUnownedSlots, runBackupSteps } from './safeguards';

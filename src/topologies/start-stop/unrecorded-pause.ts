@@ -15,7 +15,7 @@ import {
   otherNodesInContainer,
   requireContainer,
 } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { hasAutomaticFailover } from '../holds/holds';
 import { stopMasterFirstAdvice } from '../newest-copy/describe-loss';
 import { findShards } from '../newest-copy/find-shards';

@@ -18,7 +18,7 @@ import {
 } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { render } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { type ConnectedServer, queryConfigValue, queryInfo } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';

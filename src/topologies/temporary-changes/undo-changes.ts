@@ -18,7 +18,7 @@ import {
 } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { endClientLockout } from '../lockout/admit-clients';
 import { type NodeInTopology as ListedNode, openDedicatedConnection } from '../nodes/node-handle';
 import { isExpectedError } from '../nodes/server-errors';

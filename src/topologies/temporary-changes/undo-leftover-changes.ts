@@ -4,7 +4,7 @@ import { listLeaseVolumes } from '../../core/docker/volumes/volumes';
 import { isChangeNoteOfTopology, type TemporaryChangeNote } from '../../core/model/observed/change-note';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
 import { cancelableDelay } from '../../core/wait';
 import {

@@ -18,7 +18,7 @@ import type {
 import { FAILOVER_HOLD_VALUES } from '../../core/model/observed/hold';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
-import type { EngineAccess } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
 import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
 import { applyServerSettings, readServerSettings } from '../nodes/server-settings';
 import { wasFileWrittenSince } from './undo-setting';

@@ -4,7 +4,7 @@ import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/dire
 import type { TemporarySettingChange } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
-import type { EngineAccess } from '../../core/monitor/roles';
+import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { type ConnectedServer, queryConfigValue, queryInfo } from '../nodes/keyspace';
 

@@ -8,7 +8,7 @@ import type { CertificateIssuer } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import type { Task } from '../nodes/task';
 import {
   CA_KEY_PATH,

@@ -6,7 +6,7 @@ import { keySlot } from '../../core/model/slots/key-slot';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { authoritativeMaster, slotOwningMasters } from '../../core/model/topology';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, NotRedis, type RedisReply, ServerError } from '../../core/redis/reply';

@@ -8,7 +8,7 @@ import {
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { RedisReply } from '../../core/redis/reply';
 import { readServerMemory } from '../nodes/read-memory';
 import { KeyRouter, rethrowIfUnexpected } from './key-router';

@@ -15,8 +15,8 @@ import {
 import { totalBackupKeys } from '../backup/backup-layout';
 import { findImportData } from '../backup/data-sources';
 import { withFilesUploadedToVolume } from '../backup/import-data';
-import { assertBackupCanReplaceData, singleShardBackupWarnings } from '../backup/one-shard';
 import { assertBackupRestorable } from '../backup/restore-backup';
+import { assertBackupCanReplaceData, singleShardBackupWarnings } from '../backup/single-shard-backup';
 import { queryTopology } from '../find-topologies';
 import { sum } from '../nodes/keyspace';
 import type { Confirmation, Proposal } from '../proposal';

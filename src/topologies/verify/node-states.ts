@@ -7,7 +7,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { poll } from '../../core/wait';

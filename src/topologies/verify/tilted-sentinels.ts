@@ -1,7 +1,7 @@
 import { errorMessage } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { NoReply } from '../../core/redis/reply';
 import { readNodeInfo } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';

@@ -6,9 +6,9 @@ import { isRunningAndConnected } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologyShape } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
-import type { RedisServerAccess } from '../../core/monitor/roles';
-import { findClusterSearchProblems } from '../nodes/modules';
+import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { createNodeHandles, isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
+import { findClusterSearchProblems } from '../nodes/search-problems';
 import type { Work } from '../nodes/task';
 import {
   type CheckRetryOptions,

@@ -3,7 +3,7 @@ import { errorMessage, Failure, requireTopologyExists } from '../../core/model/f
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import type { FailoverNode } from '../nodes/node-handle';
 import {

@@ -5,7 +5,7 @@ import { groupBy } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
 import { fileKey } from '../core/compose-documents';
 import { t } from '../core/localize';
-import { type ComposeNextStartCache, nextStartInputFiles } from '../core/next-starts';
+import { type ComposeNextStartCache, nextStartInputFiles } from '../core/next-start-cache';
 import type { CheckedComposeProject } from './checked-project';
 import { OpenComposeProjects } from './open-projects';
 import { collectProblemMarkers, markerToDiagnostic } from './problem-markers';

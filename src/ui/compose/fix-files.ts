@@ -12,7 +12,7 @@ import {
   ServerStopNotAllowed,
   type WriteAfterBackupsOptions,
   writeAfterBackups,
-} from '../../compose/projects/keep-data';
+} from '../../compose/projects/write-after-backups';
 import { assertPatchInputsUnchanged, writeComposePatch } from '../../compose/projects/write-patch';
 import { Failure } from '../../core/model/failure';
 import type { ComposePatch, NextStartPrediction, ServerToBackUp } from '../../core/model/observed/next-start';
@@ -28,7 +28,7 @@ import { commandButton, showInfoNotification } from '../core/dialogs/inform';
 import { pickTopologyToRead } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { joinNames, localize, t } from '../core/localize';
-import { nextStartInputFiles } from '../core/next-starts';
+import { nextStartInputFiles } from '../core/next-start-cache';
 import type { NotificationButton } from '../core/notice';
 import { runCommandReportingErrors } from '../core/run-command';
 import { closePatchPreview, showPatchPreview } from './patch-preview';

@@ -2,7 +2,7 @@ import { Disposable, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { isComposeDocument } from '../core/compose-documents';
-import type { ComposeNextStartCache } from '../core/next-starts';
+import type { ComposeNextStartCache } from '../core/next-start-cache';
 import { settings } from '../core/settings';
 
 /**

@@ -7,7 +7,11 @@ import type { Finding } from '../../core/model/rules/rule';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
 import { fileKey, findUnsavedDocuments } from '../core/compose-documents';
-import { type CheckedNextStart, type ComposeNextStartCache, nextStartInputFiles } from '../core/next-starts';
+import {
+  type CheckedNextStart,
+  type ComposeNextStartCache,
+  nextStartInputFiles,
+} from '../core/next-start-cache';
 import type { CheckedComposeProject } from './checked-project';
 import { isChangeContainedIn } from './text-changes';
 

@@ -4,7 +4,7 @@ import type { ReportDocument } from '../../core/document';
 import type { Text } from '../../core/model/text';
 import type { EngineSession, EngineSessions } from '../../core/sessions/engine-sessions';
 import type { RequestedDashboardView } from '../../protocol';
-import type { ComposeNextStartCache } from './next-starts';
+import type { ComposeNextStartCache } from './next-start-cache';
 import type { Notice } from './notice';
 
 /** Everything commands need on one engine. */

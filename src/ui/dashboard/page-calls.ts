@@ -2,7 +2,7 @@ import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import { type ReportPart, renderReportPart, toMaskedCellText } from '../../core/document';
 import { catchFailure, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import type { TopologySource } from '../../core/monitor/roles';
+import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 import { nodeReportDocument, readNodeDetails } from '../../diagnosis/reports/node-report';
 import { runningDrills } from '../../drills/drill/running-drills';
 import type { PageNodeDetails, TopologyPageCall } from '../../protocol';

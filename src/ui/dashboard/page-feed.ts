@@ -13,7 +13,7 @@ import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ReplicationHistory } from '../../core/monitor/history/history-recorder';
 import type { OutagePeriod } from '../../core/monitor/history/outage-log';
 import type { HistorySeriesByNode } from '../../core/monitor/history/replication-history';
-import type { Diagnoser } from '../../core/monitor/roles';
+import type { Diagnoser } from '../../core/monitor/monitor-interfaces';
 import type { EngineStatus } from '../../core/monitor/store';
 import type { RunningDrill } from '../../drills/drill/running-drills';
 import type { ConnectedProgram } from '../../drills/programs/program-identity';
@@ -25,7 +25,7 @@ import type {
   PageUpdate,
   UpdatedNode,
 } from '../../protocol';
-import type { ComposeNextStartCache } from '../core/next-starts';
+import type { ComposeNextStartCache } from '../core/next-start-cache';
 
 /** The store's current state, as far as it concerns one page. */
 interface DashboardPageState {

@@ -8,7 +8,7 @@ import { Cancelled, errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { summarizeNextStart } from '../../core/model/observed/next-start';
 import { EngineMonitor } from '../../core/monitor/engine-monitor';
-import type { TopologySource } from '../../core/monitor/roles';
+import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 import { ClientAccessWatch } from '../../diagnosis/watch/client-access-watch';
 import { runningDrills } from '../../drills/drill/running-drills';
 import { ConnectedProgramList } from '../../drills/programs/connected-programs';
@@ -25,7 +25,7 @@ import {
 } from '../../protocol';
 import { t } from '../core/localize';
 import type { NotificationButton } from '../core/notice';
-import { DashboardDrillSelector } from '../drills/shown-drill';
+import { DashboardDrillSelector } from '../drills/dashboard-drill';
 import { exerciseStepStatuses } from '../learn/step-statuses';
 import { DashboardMessageFeed, type PageDataSources } from './page-feed';
 import { DashboardUpdateThrottle } from './update-throttle';

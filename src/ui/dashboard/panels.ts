@@ -3,7 +3,7 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { isString } from '../../core/model/util/guards';
 import { isRecord } from '../../core/model/util/json';
-import type { TopologySource } from '../../core/monitor/roles';
+import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 import type { TopologyStore } from '../../core/monitor/store';
 import type { EngineSessions, MonitoringSession } from '../../core/sessions/engine-sessions';
 import type { RequestedDashboardView } from '../../protocol';

@@ -26,7 +26,7 @@ import {
   canBackupReplaceData,
   describeBackupOrigin,
   isSingleShardBackup,
-} from '../../topologies/backup/one-shard';
+} from '../../topologies/backup/single-shard-backup';
 import type { Proposal } from '../../topologies/proposal';
 import {
   proposeImport,

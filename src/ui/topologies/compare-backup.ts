@@ -17,12 +17,12 @@ import {
   KEY_DIFFERENCE_KINDS,
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
-import { isSingleShardBackup, singleShardBackupWarnings } from '../../topologies/backup/one-shard';
 import {
   describeKeyRestoreCounts,
   keyRestoreProgressText,
   proposeKeyRestore,
 } from '../../topologies/backup/partial-restore/propose-key-restore';
+import { isSingleShardBackup, singleShardBackupWarnings } from '../../topologies/backup/single-shard-backup';
 import type { CommandContext } from '../core/command-context';
 import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import { withNotificationProgress } from '../core/dialogs/progress';

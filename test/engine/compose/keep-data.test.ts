@@ -9,7 +9,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { lintTool } from '../../../src/api/compose/lint-tool';
 import { createApplication } from '../../../src/cli/core/application';
 import { lintProjects } from '../../../src/compose/lint/lint-run';
-import { projectEngineAccessOf, writeAfterBackups } from '../../../src/compose/projects/keep-data';
+import { projectEngineAccessOf, writeAfterBackups } from '../../../src/compose/projects/write-after-backups';
 import { listBackups } from '../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../src/core/model/backup';
 import { Cancelled } from '../../../src/core/model/failure';

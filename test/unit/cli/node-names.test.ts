@@ -8,7 +8,7 @@ import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../src/co
 import { text } from '../../../src/core/model/text';
 import * as diagnose from '../../../src/diagnosis/findings/diagnose';
 import * as addresses from '../../../src/diagnosis/watch/watch-address';
-import * as leftover from '../../../src/learn/redis-cli/on-leftover';
+import * as leftover from '../../../src/learn/redis-cli/keep-topology-on-write';
 import * as logs from '../../../src/topologies/nodes/node-logs';
 import { cluster } from '../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CliPromptDriver } from '../../../src/learn/redis-cli/terminal-redirections';
+import { CliPromptDriver } from '../../../src/learn/redis-cli/cli-prompt-driver';
 
 /** Output arrives one character at a time, the worst that a network can do to it. */
 function session() {

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { silentLog } from '../../../src/core/model/log';
-import { ComposeNextStartCache } from '../../../src/ui/core/next-starts';
+import { ComposeNextStartCache } from '../../../src/ui/core/next-start-cache';
 
 test('a check of files that were saved later is kept, even if an earlier check ends after it', async () => {
   const session = {

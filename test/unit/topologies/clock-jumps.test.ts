@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { requireTopologyExists } from '../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { waitUntilSafeToRestart } from '../../../src/topologies/apply/rolling-restart/rollout';
+import { waitUntilSafeToRestart } from '../../../src/topologies/apply/rolling-restart/rolling-restart-task';
 import { waitForNodesToLoad } from '../../../src/topologies/nodes/await-loading';
 import { answering, changed, replication } from '../../fixtures/offline/broken';
 import { replica } from '../../fixtures/offline/observed';

@@ -1,7 +1,7 @@
 import { observedWidthOf } from '../../rendering/measure';
+import { readCanvasPalette, themeRevision } from '../colors';
 import { findSlotRunAt } from '../labels';
 import type { SlotRun } from '../owners';
-import { readCanvasPalette, themeRevision } from '../tints';
 import { ribbonView } from '../view';
 import type { SlotWindow } from '../window';
 import { fullBarValueOf, type SlotMetricValues } from './metric';

@@ -1,7 +1,7 @@
 import { isSlotStats, type SlotMetric, supportsSlotStats } from '../../../src/core/model/slots/slot-stats';
 import { isReadOnly } from '../../../src/core/model/sources';
 import type { PageCallResult } from '../../../src/protocol';
-import type { PageActions, RenderContext } from '../../state/scene';
+import type { PageActions, RenderContext } from '../../state/render-context';
 import {
   availableRibbonModes,
   type RibbonMode,

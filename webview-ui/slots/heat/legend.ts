@@ -1,6 +1,6 @@
 import { t } from '../../l10n';
 import { el, type VNode, type VNodeChild } from '../../rendering/elements';
-import { statusIcon } from '../../widgets/marks';
+import { statusIcon } from '../../widgets/status-icon';
 import type { SlotHeatmapView } from './heat';
 import { formatMetricValue, type SlotMetricValues, type SlotStatsState } from './metric';
 import { SLOT_STATS_POLL_INTERVAL_MS } from './poller';

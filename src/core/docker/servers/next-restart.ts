@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { parseDirectives } from '../../model/config/directives';
 import { getOrCreate } from '../../model/util/collections';
 import { isWithinPath } from '../../model/util/is-within-path';
+import { analyzeContainerStart, type KnownServerStart } from '../../startup/analyze-container-start';
 import { type ContainerDefinition, containerBaseName, parseEnvAssignment } from '../../startup/container';
 import { cachedFileContent } from '../../startup/content';
 import {
@@ -11,15 +12,14 @@ import {
   type ServerCommandGuess,
 } from '../../startup/guess';
 import { findKnownImage, isExportedComposeStartScript, isServerProgram } from '../../startup/images';
-import { analyzeContainerStart, type KnownServerStart } from '../../startup/read-start';
 import { configFileArgOf, isSentinelCommand, type ServerCommand } from '../../startup/server-command';
 import { toUntracedWord } from '../../startup/traced';
 import { isFullyKnownWord } from '../../startup/unknown-text';
 import { LABEL } from '../../stored/labels';
 import type { inspectContainer } from '../containers/containers';
 import type { Engine } from '../engine';
+import { readContainerFileCached } from '../files/cached-file';
 import { readRegularFile } from '../files/files';
-import { readContainerFileCached } from '../files/unchanged-file';
 
 /** No start script needs more files, and each one costs a request to the engine. */
 const MAX_FILES = 12;

@@ -6,6 +6,7 @@ import { isSecretName } from '../../model/mask';
 import { quoteConfigString } from '../../model/quoting';
 import type { Login } from '../../model/secrets';
 import type { Persistence } from '../../model/spec';
+import type { KnownServerStart } from '../../startup/analyze-container-start';
 import {
   type ConfigDirective,
   parseDirectives,
@@ -17,7 +18,6 @@ import {
 } from '../../startup/configuration';
 import type { ContainerLinkAlias, MonitoredMaster, ServerConfigSource } from '../../startup/container';
 import { KNOWN_IMAGES } from '../../startup/images';
-import type { KnownServerStart } from '../../startup/read-start';
 import { configFileArgOf, isSentinelCommand, optionsToConfigLines } from '../../startup/server-command';
 import { toUntracedWord } from '../../startup/traced';
 import { isFullyKnownWord } from '../../startup/unknown-text';

@@ -1,8 +1,8 @@
 /** Describes the data in a server's memory by its reply to INFO. */
 
-import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/beside-keys';
 import { parseCommandCounts } from '../parse/client-list';
 import { hasStatsSinceStart, type InfoFields, parseReplicationFacts, parseServerFacts } from '../parse/info';
+import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/non-key-data';
 import type { MasterFacts, ReplicaFacts, ServerFacts } from '../snapshot';
 import {
   type DataCopy,

@@ -7,7 +7,7 @@ import type {
   SyncProgress,
   WriteCounters,
 } from '../snapshot';
-import { mayHaveNonKeyData } from './beside-keys';
+import { mayHaveNonKeyData } from './non-key-data';
 
 /** The fields of a reply to INFO. */
 export type InfoFields = ReadonlyMap<string, string>;

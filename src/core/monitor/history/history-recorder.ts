@@ -9,7 +9,7 @@ import {
   type OffsetReading,
   toOffsetReading,
 } from './replication-history';
-import { type SerializedSeries, TimeSeriesBuffer } from './ring-buffer';
+import { type SerializedSeries, TimeSeriesBuffer } from './time-series-buffer';
 
 interface NodeHistory {
   readonly series: Map<HistorySeriesName, TimeSeriesBuffer>;

@@ -1,6 +1,6 @@
 import type { MasterFacts, NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../../model/snapshot';
 import { lagBytes, masterOf, replicaEntryOnMaster } from '../../model/topology';
-import type { SerializedSeries } from './ring-buffer';
+import type { SerializedSeries } from './time-series-buffer';
 
 /** The kind of sync a replica would get if it reconnected now. */
 export type ResyncKind = 'partial' | 'full';

@@ -29,12 +29,12 @@ import { LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import { CoalescingQueue } from '../coalescing-queue';
 import type { MonitorContext } from '../monitor-context';
-import { AppliedSpecCache } from './applied-copies';
-import { CompletionTracker } from './completion-marks';
+import { AppliedSpecCache } from './applied-spec-cache';
+import { CompletionTracker } from './completion-tracker';
 import { ContainerExitTracker } from './container-exits';
-import { TopologyResourceCache } from './known-resources';
 import { topologiesFromLabels } from './topologies-from-labels';
-import { UnfinishedWorkTracker } from './work-in-progress';
+import { TopologyResourceCache } from './topology-resource-cache';
+import { UnfinishedWorkTracker } from './unfinished-work-tracker';
 
 interface ListingOptions extends MonitorContext {
   /** Called each time the store has been updated with a new list. */

@@ -13,7 +13,7 @@ import type {
 import { nodeCount, type Spec, type TopologyShape } from '../../model/spec';
 import type { NodeLabels, TopologyLabels } from '../../stored/labels';
 import { toMissingNode } from '../../stored/node-volumes';
-import type { MissingResources } from './known-resources';
+import type { MissingResources } from './topology-resource-cache';
 
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
 

@@ -17,7 +17,7 @@ import {
   outcomeWithOutput,
   type ShellCommandCall,
   type ShellCommandHandler,
-} from './run';
+} from './shell-simulation';
 import { outcomeOfStatus, type ShellCommandOutcome, type ShellState } from './state';
 
 const unsupportedUseError = ({ name, span }: ShellCommandCall) => unsupportedSyntaxError(name, span);

@@ -3,7 +3,7 @@ import { type TracedText, type TracedWord, toTracedWord, tracedTextToString } fr
 import { unsupportedSyntaxError } from '../unknown';
 import { hasUnknownChars, isFullyKnownWord } from '../unknown-text';
 import type { ExpandedPiece, WordExpander } from './expand';
-import type { ShellCommandCall, ShellCommandHandler } from './run';
+import type { ShellCommandCall, ShellCommandHandler } from './shell-simulation';
 import { type MaybeBoolean, outcomeOfStatus, type ShellCommandOutcome } from './state';
 import type { SimpleCommand } from './syntax';
 

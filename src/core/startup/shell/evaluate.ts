@@ -15,7 +15,7 @@ import {
   type ShellCommandEvaluator,
   type ShellContext,
   type ShellSimulation,
-} from './run';
+} from './shell-simulation';
 import { evaluateSimpleCommand } from './simple-command';
 import { mapOutcomeStates, type ShellCommandOutcome, type ShellState } from './state';
 import type { ShellSyntaxNode } from './syntax';

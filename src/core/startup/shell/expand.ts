@@ -19,7 +19,7 @@ import {
   unknownArbitraryText,
   unknownSingleValue,
 } from '../unknown-text';
-import { evaluateInChildProcess, type ShellContext, type ShellSimulation } from './run';
+import { evaluateInChildProcess, type ShellContext, type ShellSimulation } from './shell-simulation';
 import type { MaybeBoolean, ShellState } from './state';
 import type { ParameterExpansion, ScriptWord, WordPart } from './syntax';
 

@@ -36,7 +36,7 @@ import {
   type ShellCommandCall,
   type ShellCommandHandler,
   type ShellContext,
-} from './run';
+} from './shell-simulation';
 import { exportedVariables, mapOutcomeStates, newShellState, type ShellCommandOutcome } from './state';
 import type { ScriptDialect } from './syntax';
 

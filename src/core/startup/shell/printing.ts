@@ -12,7 +12,7 @@ import {
 } from '../traced';
 import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
 import { hasUnknownChars, isFullyKnownWord, mayBeSeveralValues, unknownArbitraryText } from '../unknown-text';
-import { outcomeWithOutput, type ShellCommandCall, type ShellCommandHandler } from './run';
+import { outcomeWithOutput, type ShellCommandCall, type ShellCommandHandler } from './shell-simulation';
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
 

@@ -12,8 +12,8 @@ import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
 import { isFullyKnownWord, isSingleValue, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
 import { type ParsedProgramOptions, parseProgramOptions } from './options';
 import { envsubstHandler } from './printing';
-import { outcomeWithOutput, type ShellCommandCall, type ShellCommandHandler } from './run';
 import { sedHandler } from './sed';
+import { outcomeWithOutput, type ShellCommandCall, type ShellCommandHandler } from './shell-simulation';
 import { outcomeOfStatus } from './state';
 
 function requireOptions(

@@ -3,7 +3,7 @@ import { sourceSpanOf, type TracedWord } from '../traced';
 import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
 import { unknownArbitraryText } from '../unknown-text';
 import { WordExpander } from './expand';
-import type { ShellContext, ShellSimulation } from './run';
+import type { ShellContext, ShellSimulation } from './shell-simulation';
 import type { ShellState } from './state';
 import type { ShellRedirection } from './syntax';
 

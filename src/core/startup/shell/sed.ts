@@ -9,7 +9,7 @@ import {
 import { type StepBudget, unsupportedSyntaxError } from '../unknown';
 import { isSingleValue, mayBeSeveralValues, unknownArbitraryText } from '../unknown-text';
 import { parseProgramOptions } from './options';
-import type { ShellCommandHandler } from './run';
+import type { ShellCommandHandler } from './shell-simulation';
 
 interface SedPattern {
   /** A regular expression for each character. */

@@ -19,7 +19,7 @@ import {
   type ShellCommandCall,
   type ShellContext,
   type ShellSimulation,
-} from './run';
+} from './shell-simulation';
 import { mapOutcomeStates, outcomeOfStatus, type ShellCommandOutcome, type ShellState } from './state';
 import {
   parseShellAssignment,

@@ -24,7 +24,7 @@ import {
   peerEntriesFor,
   peerEvidenceLine,
 } from '../../cluster-views';
-import { findAnnouncementMismatch } from '../../links/route';
+import { findAnnouncementMismatch } from '../../links/route-checks';
 import { hasFixedIpAddress, nodesShareNoNetwork } from '../../networks';
 import { announcesPublishedPort } from '../../repair-plans/announcements';
 import { findWrongAnnouncement, sortedClusterMembersIn } from '../../repair-plans/cluster';

@@ -26,7 +26,7 @@ import {
   remedyForAllSimilarMismatches,
 } from '../../links/check-link';
 import { LINK_CHECK_INPUTS } from '../../links/link-ends';
-import { joinNetworkRemedyFor } from '../../links/route';
+import { joinNetworkRemedyFor } from '../../links/route-checks';
 import { mostCommonNetwork, networksOf, nodesShareNoNetwork } from '../../networks';
 import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
 import { nodesListedAtWrongAddressIn } from './cluster-addresses';

@@ -31,7 +31,7 @@ import { sortedClusterMembersIn } from '../../repair-plans/cluster';
 import { isClusterUnformed } from '../../repair-plans/create-cluster';
 import { replicasIn } from '../../roles';
 import { defineRule, type RuleMatchDraft } from '../define-rule';
-import { adviseCheckingRemoteMachine, withholdRepairIfMasterOutsideEngine } from '../out-of-sight';
+import { adviseCheckingRemoteMachine, withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
 
 export const MASTER_MAJORITY_EXPLANATION = text(
   'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',

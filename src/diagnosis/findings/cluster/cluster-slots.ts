@@ -26,7 +26,7 @@ import {
   viewSignatureOf,
 } from '../../cluster-views';
 import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
-import { withholdRepairIfMasterOutsideEngine } from '../out-of-sight';
+import { withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
 import {
   findLostMasterMajority,
   hasPeerNoContainerOrPod,

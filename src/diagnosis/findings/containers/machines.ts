@@ -10,7 +10,7 @@ import { text } from '../../../core/model/text';
 import { slotOwningMasters, topologyStructure } from '../../../core/model/topology';
 import { userActionTitle } from '../../../core/model/user-actions';
 import { singlePointOfFailureMachines } from '../../../topologies/create/placement';
-import { unlistedMachinesWithNodes } from '../../../topologies/create/unseen-machines';
+import { unlistedMachinesWithNodes } from '../../../topologies/create/unlisted-machines';
 import { shardsIn } from '../../roles';
 import { MASTER_MAJORITY_EXPLANATION } from '../cluster/cluster-membership';
 import { defineRule, type RuleMatchDraft } from '../define-rule';

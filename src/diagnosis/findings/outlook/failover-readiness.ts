@@ -8,7 +8,7 @@ import { text } from '../../../core/model/text';
 import { dataNodes, hasUserChosenNodeCounts } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { clusterMembersIn } from '../../cluster-views';
-import { findLoginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { findLoginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake-checks';
 import { LINK_CHECK_INPUTS } from '../../links/link-ends';
 import { shardsIn } from '../../roles';
 import { MASTER_MAJORITY_EXPLANATION } from '../cluster/cluster-membership';

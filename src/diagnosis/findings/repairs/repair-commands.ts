@@ -13,7 +13,7 @@ import { LOGIN_PROMPT_LINE, passwordPromptLine, redisCliNameOf } from '../../rep
 import { planRepair } from '../../repair-plans/plan-repair';
 import type { RepairPlan } from '../../repair-plans/repair-plan';
 import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair-plans/repair-step';
-import type { SlotKeyCountsByNode } from '../../repair-plans/settle-slots';
+import type { SlotKeyCountsByNode } from '../../repair-plans/slot-ownership-steps';
 import { adviseRunningCommand } from '../next-step';
 
 /** The options with which redis-cli reaches a node from this machine. */

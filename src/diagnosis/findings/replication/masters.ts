@@ -29,12 +29,12 @@ import {
 import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
-import { isInProtectedMode } from '../../links/handshake';
+import { isInProtectedMode } from '../../links/handshake-checks';
 import { boundAddresses, LINK_CHECK_INPUTS } from '../../links/link-ends';
 import { reachableMasterRef } from '../../repair-plans/repair-plan';
 import { mastersIn, replicasIn, soleMasterOf } from '../../roles';
 import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
-import { withholdRepairIfMasterOutsideEngine } from '../out-of-sight';
+import { withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
 import { monitoredMasterEvidenceLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 import { adviseOnStalledFailover, stalledFailoverEvidence } from '../sentinel/stalled-failover';
 import { brokenReplicationLinksIn, isReplicaInLoop } from './replication-links';

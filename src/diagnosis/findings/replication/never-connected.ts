@@ -26,7 +26,7 @@ import {
 import { groupBy } from '../../../core/model/util/collections';
 import { clusterSizeEvidenceLine } from '../../cluster-views';
 import { isHostOfNode, LINK_CHECK_INPUTS, type LinkMismatch } from '../../links/link-ends';
-import { findBindMismatch, findPortMismatch } from '../../links/route';
+import { findBindMismatch, findPortMismatch } from '../../links/route-checks';
 import { describeNetworks, mostCommonNetwork, nodesShareNoNetwork } from '../../networks';
 import { sortedClusterMembersIn } from '../../repair-plans/cluster';
 import { isClusterUnformed } from '../../repair-plans/create-cluster';

@@ -28,7 +28,7 @@ import {
   loopbackLeadsToNodeItself,
   type NodeLink,
 } from '../../links/link-ends';
-import { joinNetworkRemedyFor } from '../../links/route';
+import { joinNetworkRemedyFor } from '../../links/route-checks';
 import {
   findLogMessageExplanation,
   type LogMessageExplanation,
@@ -36,8 +36,8 @@ import {
 } from '../../logs/known-messages';
 import { findUnresolvedHostnames, latestLogEntries } from '../../logs/log-causes';
 import { mostCommonNetwork, nodesShareNoNetwork } from '../../networks';
+import { recentRefusalLines } from '../../recent-refusals';
 import { type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
-import { recentRefusalLines } from '../../server-records';
 import {
   type ConditionalList,
   defineRule,
@@ -48,7 +48,7 @@ import {
   type SymptomList,
 } from '../define-rule';
 import { adviseOnUnexplainedLink, redisCliLineFor } from '../next-step';
-import { adviseCheckingRemoteMachine } from '../out-of-sight';
+import { adviseCheckingRemoteMachine } from '../nodes-outside-engine';
 import { breakReplicationLoopRemedy } from './replica-loop';
 
 /** The rule that reports a broken link. */

@@ -10,7 +10,7 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core
 import type { SentinelSpec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
-import { findLoginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { findLoginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake-checks';
 import type { LinkMismatch } from '../../links/link-ends';
 import { replicasIn, sentinelsIn } from '../../roles';
 import { defineRule, matchEachNodeOf, type RuleMatchDraft } from '../define-rule';

@@ -20,7 +20,7 @@ import type {
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { isNodeAtAddress, sentinelNodes } from '../../../core/model/topology';
-import { lacksDockerContext, mayBeCreatedNode } from '../../../topologies/create/unseen-machines';
+import { lacksDockerContext, mayBeCreatedNode } from '../../../topologies/create/unlisted-machines';
 import { sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { UnreachedNode } from '../../links/check-link';
 import { combineIntoOneMatch, defineRule, type RuleMatchDraft } from '../define-rule';

@@ -4,7 +4,7 @@ import { type EvidenceLine, quotedEvidenceLine } from '../../../core/model/rules
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { recentRefusalLines } from '../../server-records';
+import { recentRefusalLines } from '../../recent-refusals';
 import { adviseNextStep, adviseRunningCommand, redisCliLineFor, showLogCommandLine } from '../next-step';
 import { type MonitoringSentinel, masterFlagsEvidenceLine, monitoringSentinelsIn } from './sentinel-views';
 

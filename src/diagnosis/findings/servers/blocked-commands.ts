@@ -14,8 +14,8 @@ import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
+import { aclRefusalLine, recentAclRefusals } from '../../recent-refusals';
 import { withRestartAdvice } from '../../restart-advice';
-import { aclRefusalLine, recentAclRefusals } from '../../server-records';
 import { defineRule, evidenceOfFirstFew, matchNodesWhere, type RuleMatchDraft } from '../define-rule';
 import { possibleReplicationLinks } from '../possible-links';
 import { type MonitoringSentinel, monitoringSentinelsIn } from '../sentinel/sentinel-views';

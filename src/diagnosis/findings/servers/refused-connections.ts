@@ -15,7 +15,7 @@ import {
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { refusesOurPassword } from '../../../core/model/topology';
-import { isInProtectedMode } from '../../links/handshake';
+import { isInProtectedMode } from '../../links/handshake-checks';
 import { settingEvidenceLine, settingValueOf } from '../../links/link-ends';
 import { networksOf } from '../../networks';
 import { withRestartAdvice } from '../../restart-advice';

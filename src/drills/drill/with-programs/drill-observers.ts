@@ -1,6 +1,6 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { observedRole } from '../../../core/model/topology';
-import type { RedisServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import { faultDisconnectsNode, faultSilencesNode } from '../../faults/faults';
 import { findNamesOfClientsBypassingForwarders } from '../../programs/connected-programs';
 import type { ProgramEvidence } from '../../programs/evidence';
@@ -11,7 +11,7 @@ import {
 import {
   nodeUsageFromForwardedTraffic,
   type ProgramNodeUsage,
-} from '../../programs/forwarded/program-positions';
+} from '../../programs/forwarded/program-node-usage';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { readKeyState } from '../../programs/forwarding';
 import type { KeyLocation, KeyTypeAndTtl } from '../../programs/locks/watched-lock';

@@ -7,7 +7,7 @@ import { cancelableDelay } from '../../../core/wait';
 import { DEFAULT_HOLD_DURATION_MS } from '../../faults/fault-options';
 import { clientStackTitleOf } from '../../programs/advice/catalog';
 import type { ProgramEvidence } from '../../programs/evidence';
-import type { ProgramNodeUsage } from '../../programs/forwarded/program-positions';
+import type { ProgramNodeUsage } from '../../programs/forwarded/program-node-usage';
 import { excuseWorkTakenOverByPeers } from '../../programs/handovers';
 import { hasUnrecoveredWork, hasWorkDue, judgeProgram } from '../../programs/judge';
 import { mayBeSameProgram, programIdentityKey } from '../../programs/program-identity';

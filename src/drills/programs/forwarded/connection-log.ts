@@ -9,7 +9,7 @@ import {
   LATE_REPLY_TOLERANCE_MS,
 } from '../../forwarder/exchange';
 import { CLIENT_LINGER_DURATION_MS } from '../work/dropped-writes';
-import { isServerStateError } from '../work/reply-record';
+import { isServerStateError } from '../work/reply-stats';
 import { SUBSCRIBE_WORK_KIND } from '../work/work-kinds';
 import { ConnectionLostWrites } from './forwarded-losses';
 import { connectionLibraryOf, type ProgramWorkload, TrafficConnection } from './program-traffic';

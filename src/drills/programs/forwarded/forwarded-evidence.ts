@@ -2,7 +2,7 @@ import type { ClientBehavior, ProgramImpact } from '../../../core/model/observed
 import { LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
 import type { NewWorkError, ProgramEvidence, ProgramWorkState, WorkEvidence } from '../evidence';
 import { formatCommandPattern, type PatternTracker } from '../work/pattern-trackers';
-import { isServerStateError, isTransientFailoverError } from '../work/reply-record';
+import { isServerStateError, isTransientFailoverError } from '../work/reply-stats';
 import type { Workload } from '../work/workload';
 import { AbandonedConnection, LostWriteCounts } from './forwarded-losses';
 import {

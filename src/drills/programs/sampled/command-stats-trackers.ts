@@ -9,8 +9,8 @@ import { CommandTracker } from '../work/command-tracker';
 import { isClientActive, isConsumerClient } from '../work/connection-work';
 import type { CounterDelta, NodeSample } from '../work/node-sample';
 import { isApplicationCommand, isScriptCommand } from '../work/work-kinds';
-import { NON_PROGRAM_COMMANDS } from './blame-refusals';
 import { type ConnectionLevelLookup, MonitoredCommandTrackers } from './monitor-trackers';
+import { NON_PROGRAM_COMMANDS } from './refusal-attributor';
 
 /** The commands that servers, sentinels and our own monitoring send, beside those that set up connections. */
 const SERVER_COMMANDS_PATTERN =

@@ -16,8 +16,8 @@ import {
   type NodeSample,
   SAMPLE_GAP_TOLERANCE_MS,
 } from '../work/node-sample';
-import { type AttributedError, MAX_ERROR_INTERVAL_MS, RefusalAttributor } from './blame-refusals';
 import { CommandStatsTrackers } from './command-stats-trackers';
+import { type AttributedError, MAX_ERROR_INTERVAL_MS, RefusalAttributor } from './refusal-attributor';
 
 /** A period without interruption in which a node served a part of a program. */
 export interface ServedSpan {

@@ -1,7 +1,7 @@
 import type { ProgramWorkKind } from '../../../core/model/observed/program-impact';
 import type { WorkBaseline, WorkEvidence } from '../evidence';
 import { ArrivalTimes } from './arrival-times';
-import { isTransientFailoverError, ReplyStats, type ServedReplyKind } from './reply-record';
+import { isTransientFailoverError, ReplyStats, type ServedReplyKind } from './reply-stats';
 
 /** Work is slower than before below these shares of its rate. The rate alone also depends on how busy the machine is. */
 const SLOWDOWN_THRESHOLDS = { withFewerConnections: 0.65, otherwise: 0.2 };

@@ -15,7 +15,7 @@ import { keySlot } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer, slotOwningMasters } from '../../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../../core/redis/reply';
 import type {
   EXERCISE_NODE_ACTIONS,

@@ -8,7 +8,7 @@ import {
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { RedisServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { joinCommandLine } from '../../console/command-line';
 import { ConsoleConnection } from '../../console/console-connection';

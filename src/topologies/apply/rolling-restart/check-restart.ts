@@ -48,9 +48,8 @@ import {
   UNTESTED_CHANGE_MESSAGE,
   withTrialServer,
 } from '../../servers/trial-server';
-import { findNodesWithInterruptedFailover } from './hand-over';
 import { createLiveConfigReader } from './live-config';
-import { findRollbackStateForImage } from './predecessor';
+import { findNodesWithInterruptedFailover } from './restart-failover';
 import {
   distinctTexts,
   mastersWithoutReplicas,
@@ -58,7 +57,8 @@ import {
   type RestartTestResult,
   stoppedNodes,
 } from './restart-plan';
-import { type RollingRestartTask, waitUntilSafeToRestart } from './rollout';
+import { findRollbackStateForImage } from './rollback-state';
+import { type RollingRestartTask, waitUntilSafeToRestart } from './rolling-restart-task';
 import {
   planSettingsTransfers,
   type SettingsTransfer,

@@ -7,7 +7,7 @@ import { type InfoFields, parseServerFacts } from '../../../core/model/parse/inf
 import { MAX_LOG_LINES } from '../../../core/model/parse/parse-log';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { RedisServerAccess, ServerAndContainerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../../core/wait';
 import { compareReplicaWithMaster, type ReplicaComparison } from '../../compare-data/compare-replica';
 import { queryInfo } from '../../nodes/keyspace';

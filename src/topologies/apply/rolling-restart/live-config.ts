@@ -15,7 +15,7 @@ import {
   TRIAL_OVERRIDDEN_DIRECTIVES,
   withTrialServer,
 } from '../../servers/trial-server';
-import type { RollingRestartTask } from './rollout';
+import type { RollingRestartTask } from './rolling-restart-task';
 
 /** A server refuses to exit while it writes its first append-only file. */
 const isExcludedFromTrial = (name: string): boolean =>

@@ -17,7 +17,7 @@ import { LockLostFailure, NEVER_ABORTED } from '../../../core/model/operation-co
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf, requireContainer } from '../../../core/model/topology';
-import type { NodeProvisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { replicaOfCommand, toNodeRef } from '../../failover/failover-plan';
 import type { NodeInTopology } from '../../nodes/node-handle';

@@ -3,7 +3,7 @@ import { LockLostFailure, NEVER_ABORTED } from '../../../core/model/operation-co
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { nameList, type Text, text } from '../../../core/model/text';
 import { masterOf, shardNodesOf, topologyStructure } from '../../../core/model/topology';
-import type { NodeProvisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import { removeDumpsUnlessSavePoints } from '../../data-files/discard-sync-snapshots';
 import { releaseHolds, releaseHoldsAfterFailure } from '../../holds/release-holds';
 import { createNodeHandles } from '../../nodes/node-handle';
@@ -14,11 +14,11 @@ import {
   ReplicaRejectsWritesFailure,
   readLastRejectedCommandError,
 } from './compare-replicas';
-import { failOverForRestart } from './hand-over';
-import { readRollbackState } from './predecessor';
+import { failOverForRestart } from './restart-failover';
 import { restartNodeWithChange } from './restart-node';
 import { nextRestartStep } from './restart-plan';
-import { type RollingRestartTask, waitUntilSafeToRestart } from './rollout';
+import { readRollbackState } from './rollback-state';
+import { type RollingRestartTask, waitUntilSafeToRestart } from './rolling-restart-task';
 
 export interface RestartAllResult {
   /** Names of the nodes, in order. */

@@ -8,7 +8,7 @@ import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
-import type { NodeProvisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import {
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
@@ -37,15 +37,15 @@ import { imageIdOf, readContainerImageName } from '../../servers/running-image';
 import { waitUntilLoaded } from '../../servers/temporary-server';
 import { DataNotLoadedFailure } from '../../start-stop/confirm-data';
 import { countRejectedCommands, readLastRejectedCommandError } from './compare-replicas';
+import { type NodeReplacementOptions, replaceNodeContainer } from './replace-node';
+import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './restore-containers';
 import {
   findRollbackStateForImage,
   type ReplicaRollbackState,
   readRollbackState,
   writeRollbackState,
-} from './predecessor';
-import { type NodeReplacementOptions, replaceNodeContainer } from './replace-node';
-import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './restore-containers';
-import type { RollingRestartTask } from './rollout';
+} from './rollback-state';
+import type { RollingRestartTask } from './rolling-restart-task';
 
 interface NodeRestart extends RollingRestartTask<NodeProvisioner> {
   /** Ids of the nodes that lack the change. */

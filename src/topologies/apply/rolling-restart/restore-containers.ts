@@ -14,7 +14,7 @@ import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { TopologyReader } from '../../../core/monitor/roles';
+import type { TopologyReader } from '../../../core/monitor/monitor-interfaces';
 import type { Task } from '../../nodes/task';
 import { nodeConfigTarFiles, readNodeConfig } from '../../servers/node-config';
 

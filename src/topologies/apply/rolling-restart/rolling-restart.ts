@@ -8,7 +8,7 @@ import { LockLostFailure } from '../../../core/model/operation-context';
 import { LossNotAcceptedFailure } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf } from '../../../core/model/topology';
-import type { NodeProvisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../../core/stored/labels';
 import { suggestedBackupName } from '../../backup/backup-layout';
 import { createBackup, deleteBackup } from '../../backup/create-backup';
@@ -25,11 +25,11 @@ import { startNodes } from '../../start-stop/lifecycle';
 import { runReadinessChecks } from '../../verify/verify-topology';
 import { assertCreatedHereAndComplete, testRollingRestart } from './check-restart';
 import { ReplicaDiffersFailure } from './compare-replicas';
-import { finishInterruptedFailover } from './hand-over';
 import { ChangeRolledBackFailure, type RestartAllResult, restartNodesOneByOne } from './restart-all';
+import { finishInterruptedFailover } from './restart-failover';
 import { distinctTexts, type RestartTestResult, stoppedNodes } from './restart-plan';
 import { resolveInterruptedReplacements } from './restore-containers';
-import { type RollingRestartTask, STABILIZATION_TIMEOUT_MS } from './rollout';
+import { type RollingRestartTask, STABILIZATION_TIMEOUT_MS } from './rolling-restart-task';
 import { planSettingsTransfers, transferSettings } from './transfer-settings';
 
 export interface RestartOutcome extends RestartAllResult {

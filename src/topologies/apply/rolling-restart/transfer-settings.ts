@@ -16,7 +16,7 @@ import type { FailoverParticipant } from '../../failover/readiness';
 import { CONFIG_REWRITE_COMMAND } from '../../nodes/commands';
 import { applyServerSettings, readServerSettings } from '../../nodes/server-settings';
 import { manuallyChangedSettings, readSettingsOfFreshServer } from '../../servers/manual-changes';
-import type { RollingRestartTask } from './rollout';
+import type { RollingRestartTask } from './rolling-restart-task';
 
 /** The settings and users that a master was given by hand, and that its replica lacks. Contains passwords. */
 export interface SettingsTransfer {

@@ -4,6 +4,7 @@ import type { Backup } from '../../../core/model/backup';
 import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/collections';
 import { ServerError } from '../../../core/redis/reply';
+import { readDigestsWithoutScript } from '../../compare-data/client-side-digests';
 import {
   compareKeyDigests,
   type KeyComparisonVerdict,
@@ -19,7 +20,6 @@ import {
   readDigestBuffer,
 } from '../../compare-data/key-digests';
 import { type KeyPage, keyToBuffer } from '../../compare-data/key-pages';
-import { readDigestsWithoutScript } from '../../compare-data/plain-digests';
 import { type ConnectedServer, runInDatabase, sum, tryInDatabase } from '../../nodes/keyspace';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
@@ -29,7 +29,7 @@ import { type LoadedBackupServer, withLoadedBackupServers } from '../restore/loa
 import { readLoadedModules } from '../restore/modules';
 import { removeDuplicatesInUnownedSlots } from '../restore/overlap';
 import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
-import { MasterConnections, MastersChangedFailure } from './current-masters';
+import { MasterConnections, MastersChangedFailure } from './master-connections';
 
 /** Fields that expire this soon are left out on both sides, so that they cannot expire between two reads. In ms. */
 const EXPIRY_TOLERANCE_MS = 2000;

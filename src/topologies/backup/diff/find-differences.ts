@@ -14,10 +14,10 @@ import { forEachWithReadAhead, keyCountsByDatabase, queryInfo, sum } from '../..
 import { wrapServerError } from '../../nodes/server-errors';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
-import { isSingleShardBackup } from '../one-shard';
 import type { LoadedBackupServer } from '../restore/loaded-server';
 import { createProgressCounter } from '../restore/progress';
 import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
+import { isSingleShardBackup } from '../single-shard-backup';
 import { type BackupComparison, queryOwningMasters, withBackupComparison } from './comparison';
 
 /** `unchecked`: type and expiry are the same, but equal values of this type may look different, as those of modules do. */

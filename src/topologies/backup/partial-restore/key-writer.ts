@@ -23,7 +23,7 @@ import type { LoadedBackupServer } from '../restore/loaded-server';
 import { createProgressCounter } from '../restore/progress';
 import { readKeyBatches } from '../restore/restore-keys';
 import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
-import { ABSENT_KEY_DIGEST, type KeyPageToRestore } from './choose-keys';
+import { ABSENT_KEY_DIGEST, type KeyPageToRestore } from './find-keys-to-restore';
 import { writeKeysUnlessChanged } from './write-unless-changed';
 
 /** The numbers of keys, as they were read back from the masters. */

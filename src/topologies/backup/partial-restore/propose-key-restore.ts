@@ -11,7 +11,7 @@ import type { Confirmation, Proposal } from '../../proposal';
 import { runOperation } from '../../run-operation';
 import { describeSafetyBackup, withSafetyBackupNote } from '../backup-layout';
 import { formatKeyWithDatabase } from '../diff/diff';
-import type { KeySelection } from './choose-keys';
+import type { KeySelection } from './find-keys-to-restore';
 import {
   type KeyRestoreCounts,
   type KeyRestoreProgress,

@@ -17,7 +17,7 @@ import {
   type KeyPageToRestore,
   type KeySelection,
   type KeysToRestore,
-} from './choose-keys';
+} from './find-keys-to-restore';
 import { type KeyWriteResult, RestoredKeyWriter } from './key-writer';
 
 /** The keys that a partial restore would write now. */

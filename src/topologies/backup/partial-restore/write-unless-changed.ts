@@ -2,7 +2,7 @@
 
 import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
-import type { RedisServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../core/redis/connection';
 import { ConnectionLost, ServerError } from '../../../core/redis/reply';
 import { compareKeyDigests } from '../../compare-data/compare-keys';
@@ -27,7 +27,7 @@ import type { BackupComparison } from '../diff/comparison';
 import type { LoadedBackupServer } from '../restore/loaded-server';
 import { encodeRestoreCommands } from '../restore/restore-keys';
 import type { RestoreTargetMaster } from '../restore/restore-target';
-import { ABSENT_KEY_DIGEST } from './choose-keys';
+import { ABSENT_KEY_DIGEST } from './find-keys-to-restore';
 
 /** Before Redis 7.0, two readings of one expiry differ by the time between two commands. In ms. */
 const EXPIRY_TOLERANCE_MS = 50;

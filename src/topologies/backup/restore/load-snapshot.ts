@@ -5,7 +5,7 @@ import { errorMessage, Failure, throwIfCancelled, warnOnError } from '../../../c
 import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
-import type { RedisServerAccess, TopologyReader } from '../../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { cancelableDelay } from '../../../core/wait';

@@ -6,7 +6,7 @@ import { parseInfo } from '../../../core/model/parse/info';
 import { quoteConfigArg, quoteShellArg } from '../../../core/model/quoting';
 import { type Text, text } from '../../../core/model/text';
 import { generatePassword } from '../../create/new-secrets';
-import { AOF_REPLAY_CONFIG, aofReplayFailure, aofReplayLosses } from '../../data-files/replay';
+import { AOF_REPLAY_CONFIG, aofReplayFailure, aofReplayLosses } from '../../data-files/aof-replay';
 import { deleteAllKeys, keyCountsByDatabase, runInDatabase } from '../../nodes/keyspace';
 import { snapshotLoadFailure } from '../../nodes/load-failure';
 import { parseServerMemory } from '../../nodes/memory-limits';

@@ -8,7 +8,7 @@ import { type LockoutChange, toChangedNode } from '../../../core/model/observed/
 import { clientAddressOf, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import type { RedisServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
 import { readAclUsers, runCommandBatches } from '../../lockout/admit-clients';

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { readFolderOwner } from '../../../core/docker/files/file-owners';
 import { writeContainerFiles } from '../../../core/docker/files/files';
 import { Failure } from '../../../core/model/failure';
-import { isModuleWithOnlyKeyData } from '../../../core/model/parse/beside-keys';
+import { isModuleWithOnlyKeyData } from '../../../core/model/parse/non-key-data';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
 import { listSearchIndexes } from '../../compare-data/non-key-data';

@@ -11,7 +11,7 @@ import {
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import type { RedisServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import { queryStrandedKeys } from '../../../core/redis/queries/query-stranded-keys';
 import { keyCountsByDatabase, queryInfo, runOnEachKey, scanKeys, sum } from '../../nodes/keyspace';
 import { parseServerMemory } from '../../nodes/memory-limits';

@@ -5,7 +5,7 @@ import { execInContainer } from '../../../core/docker/exec/exec';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { EngineAccess, RedisServerAccess } from '../../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import {
   type ConnectedServer,
   queryConfigValue,

@@ -7,7 +7,7 @@ import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import type { RedisServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../core/redis/connection';
 import { type ConnectedServer, runInDatabase } from '../../nodes/keyspace';
 import { serverTargetOf } from '../../nodes/node-handle';

@@ -5,7 +5,7 @@ import { LockLostFailure } from '../../../core/model/operation-context';
 import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
-import type { EngineAccess } from '../../../core/monitor/roles';
+import type { EngineAccess } from '../../../core/monitor/monitor-interfaces';
 import {
   type DumpFileLocation,
   readDumpFileLocation,

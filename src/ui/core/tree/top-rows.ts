@@ -13,7 +13,7 @@ import type {
 import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { addressMonitorOf } from '../../../diagnosis/watch/address-monitor';
 import { totalBackupBytes, totalBackupKeys } from '../../../topologies/backup/backup-layout';
-import { describeBackupOrigin } from '../../../topologies/backup/one-shard';
+import { describeBackupOrigin } from '../../../topologies/backup/single-shard-backup';
 import type { CommandId } from '../../command-ids';
 import { failureSentence, localize, t } from '../localize';
 import {

@@ -12,9 +12,9 @@ import {
 import type { HealthLevel } from '../../../core/model/snapshot';
 import type { EngineSessions } from '../../../core/sessions/engine-sessions';
 import { RowClickCommands } from './row-clicks';
-import { elementForFormerItemId, parseFormerItemId, TreeRowReloader } from './row-loader';
 import { buildTopLevelRows } from './top-rows';
 import type { TreeRow } from './topology-rows';
+import { elementForFormerItemId, parseFormerItemId, TreeRowReloader } from './tree-row-reloader';
 
 /** One event, such as a kill, is reported in several changes that follow each other at once. ms */
 const UPDATE_DELAY_MS = 10;

@@ -2,13 +2,13 @@ import { Disposable, EventEmitter, type TreeView, window } from 'vscode';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { EngineMonitor } from '../../../core/monitor/engine-monitor';
-import type { TopologySource } from '../../../core/monitor/roles';
+import type { TopologySource } from '../../../core/monitor/monitor-interfaces';
 import type { EngineSessions } from '../../../core/sessions/engine-sessions';
 import { t } from '../localize';
-import { TreeStateRestorer } from './row-keeper';
-import { rowIdOfElement } from './row-loader';
 import { setSelectedRowId } from './selection';
 import { TopologyTreeProvider } from './topology-tree';
+import { rowIdOfElement } from './tree-row-reloader';
+import { TreeStateRestorer } from './tree-state-restorer';
 
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
 export class TopologyTreeView implements Disposable {

@@ -6,6 +6,7 @@ import { chmod } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { canonicalDirectiveName, parseDirectives } from '../../../../src/core/model/config/directives';
+import { analyzeContainerStart } from '../../../../src/core/startup/analyze-container-start';
 import { parseEnvAssignment } from '../../../../src/core/startup/container';
 import { cachedFileContent } from '../../../../src/core/startup/content';
 import {
@@ -13,7 +14,6 @@ import {
   findKnownImageByName,
   stockImageEntryKind,
 } from '../../../../src/core/startup/images';
-import { analyzeContainerStart } from '../../../../src/core/startup/read-start';
 import { optionsToConfigLines } from '../../../../src/core/startup/server-command';
 import { toUntracedWord } from '../../../../src/core/startup/traced';
 import { isFullyKnownWord } from '../../../../src/core/startup/unknown-text';

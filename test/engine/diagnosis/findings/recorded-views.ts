@@ -7,7 +7,7 @@ import { buildTopLevelRows } from '../../../../src/ui/core/tree/top-rows';
 import type { TreeRow } from '../../../../src/ui/core/tree/topology-rows';
 import { DashboardMessageFeed } from '../../../../src/ui/dashboard/page-feed';
 import type { VNodeChild } from '../../../../webview-ui/rendering/elements';
-import { createRenderContext, type PageActions } from '../../../../webview-ui/state/scene';
+import { createRenderContext, type PageActions } from '../../../../webview-ui/state/render-context';
 import { applyMessageToState, LOADING_STATE } from '../../../../webview-ui/state/state';
 import { readViewState } from '../../../../webview-ui/state/view-state';
 import { statusBarItems } from '../../../fixtures/offline/fake-vscode';

@@ -1,7 +1,7 @@
 // @module-tag docker
 // @module-tag linux
 import { expect, onTestFinished, test } from 'vitest';
-import type { toPublicFinding } from '../../../../src/api/core/plain-topology';
+import type { toPublicFinding } from '../../../../src/api/core/public-topology';
 import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { cli, succeed } from '../../../fixtures/command-line';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createApplication } from '../../../../src/cli/core/application';
-import { toPublicClusterCheck } from '../../../../src/cli/drills/plain-cluster-check';
+import { toPublicClusterCheck } from '../../../../src/cli/drills/cluster-check-json';
 import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { TestTopology } from '../../../../src/cli/library-types';
 import { silentLog } from '../../../../src/core/model/log';

@@ -6,7 +6,7 @@ import { render } from '../../../../src/core/model/text';
 import { restoreAsNewTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { backUpNode } from '../../../../src/topologies/backup/create-backup';
 import { describeValuePreview } from '../../../../src/topologies/backup/diff/diff';
-import { isSingleShardBackup } from '../../../../src/topologies/backup/one-shard';
+import { isSingleShardBackup } from '../../../../src/topologies/backup/single-shard-backup';
 import { heldContainers } from '../../../fixtures/backup-remains';
 import { node, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';

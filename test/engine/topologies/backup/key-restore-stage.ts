@@ -7,7 +7,7 @@ import { createHeadlessApplication } from '../../../../src/features';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { diffBackup } from '../../../../src/topologies/backup/diff/diff';
 import type { BackupDiff } from '../../../../src/topologies/backup/diff/find-differences';
-import type { KeySelection } from '../../../../src/topologies/backup/partial-restore/choose-keys';
+import type { KeySelection } from '../../../../src/topologies/backup/partial-restore/find-keys-to-restore';
 import {
   type KeyRestoreResult,
   proposeKeyRestore,

@@ -4,7 +4,7 @@ import { silentLog } from '../../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { findNodeByName } from '../../../../src/core/model/topology';
 import { readTopology } from '../../../../src/topologies/find-topologies';
-import { withOutdatedSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
+import { withOutdatedSentinelsPaused } from '../../../../src/topologies/start-stop/outdated-sentinels';
 
 /**
  * A process that is killed while it has misled sentinels paused. Arguments: the topology, its new master, and

@@ -8,7 +8,7 @@ import { expect, test, vi } from 'vitest';
 import { listRecordVolumes } from '../../../../src/core/docker/records/record-volumes';
 import { Failure } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
-import { withOutdatedSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
+import { withOutdatedSentinelsPaused } from '../../../../src/topologies/start-stop/outdated-sentinels';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../fixtures/user-project';

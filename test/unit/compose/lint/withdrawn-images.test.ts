@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findServersToBackUp } from '../../../../src/compose/servers-at-stake';
+import { findServersToBackUp } from '../../../../src/compose/servers-to-back-up';
 import { render } from '../../../../src/core/model/text';
 import { compose, type Files, fixed, found, linterOf } from './project';
 

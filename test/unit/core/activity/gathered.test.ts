@@ -5,7 +5,7 @@ import { engineActivityEvent } from '../../../../src/core/activity/engine-events
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { render, type Text, text } from '../../../../src/core/model/text';
-import { sortActivityNewestFirst } from '../../../../webview-ui/state/events';
+import { sortActivityNewestFirst } from '../../../../webview-ui/state/activity-entries';
 
 const id = (n: number) => `t/n${n}`;
 const words = (entry: { what: Text }) => render(entry.what);

@@ -3,8 +3,8 @@ import type { ActivityEvent, FailoverEventRole } from '../../../../src/core/acti
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { EventTimestamper } from '../../../../src/core/activity/event-timestamper';
+import { resolvedIncidents } from '../../../../src/core/activity/incidents';
 import { ServerClock } from '../../../../src/core/activity/server-clock';
-import { resolvedIncidents } from '../../../../src/core/activity/troubles';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';

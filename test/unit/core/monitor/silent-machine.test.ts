@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
 import { ConnectionPool, type NodeConnection } from '../../../../src/core/redis/connection';
-import { DnsStallDetector } from '../../../../src/core/redis/lookup-stalls';
+import { DnsStallDetector } from '../../../../src/core/redis/dns-stall-detector';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { createMonitor } from '../../../../src/features';
 import { FakeSwarm } from '../docker/fake-swarm';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { SentinelStallDetector } from '../../../../src/core/redis/stalls';
+import { SentinelStallDetector } from '../../../../src/core/redis/sentinel-stall-detector';
 
 function inTilt(isWaitingForDns: () => Promise<boolean>): SentinelStallDetector {
   const stalls = new SentinelStallDetector({ key: 's', name: 's', isSentinel: true, isWaitingForDns });

@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
+import { analyzeContainerStart } from '../../../../src/core/startup/analyze-container-start';
 import { guessServerCommandsInScript, guessServerFromCommand } from '../../../../src/core/startup/guess';
-import { analyzeContainerStart } from '../../../../src/core/startup/read-start';
 import { SCRIPT_LIMITS, StepBudget } from '../../../../src/core/startup/unknown';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';

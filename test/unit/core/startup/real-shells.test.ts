@@ -2,7 +2,10 @@
 // The reader agrees with every shell that `sh` may be, or says "unknown". LAB_SCRIPTS=10000 runs more scripts, and
 // LAB_SCRIPTS=1@4711 only the one with that seed.
 import { expect, onTestFinished, test } from 'vitest';
-import { analyzeContainerStart, type KnownServerStart } from '../../../../src/core/startup/read-start';
+import {
+  analyzeContainerStart,
+  type KnownServerStart,
+} from '../../../../src/core/startup/analyze-container-start';
 import type { TracedText } from '../../../../src/core/startup/traced';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';

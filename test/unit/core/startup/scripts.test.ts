@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { analyzeContainerStart } from '../../../../src/core/startup/read-start';
+import { analyzeContainerStart } from '../../../../src/core/startup/analyze-container-start';
 import { containerWith } from './container';
 import { linesOf, REDIS, serverOf, startOf } from './service';
 

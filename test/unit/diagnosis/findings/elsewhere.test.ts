@@ -6,7 +6,7 @@ import { render } from '../../../../src/core/model/text';
 import { topologyStructure } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { slotRunsOf } from '../../../../webview-ui/slots/owners';
-import type { RenderContext } from '../../../../webview-ui/state/scene';
+import type { RenderContext } from '../../../../webview-ui/state/render-context';
 import {
   answering,
   changed,

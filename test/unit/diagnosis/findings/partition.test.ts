@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toPublicTopology } from '../../../../src/api/core/plain-topology';
+import { toPublicTopology } from '../../../../src/api/core/public-topology';
 import { statusLines } from '../../../../src/cli/diagnosis/status-lines';
 import { describeNode, describeTopologyInRow } from '../../../../src/core/model/health/describe';
 import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { requiredSamplingDurationMs } from '../../../../src/diagnosis/findings/settling';
+import { requiredSamplingDurationMs } from '../../../../src/diagnosis/findings/sampling-duration';
 import {
   answering,
   changed,

@@ -5,7 +5,7 @@ import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import type { RepairPlanResult } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
-import type { SlotKeyCountsByNode } from '../../../../src/diagnosis/repair-plans/settle-slots';
+import type { SlotKeyCountsByNode } from '../../../../src/diagnosis/repair-plans/slot-ownership-steps';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 type Owners = Record<string, SlotRange[]>;

@@ -13,7 +13,7 @@ import {
   type OperationContext,
 } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
-import type { NodeProvisioner } from '../../../../src/core/monitor/roles';
+import type { NodeProvisioner } from '../../../../src/core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { ConnectionLost, ServerError } from '../../../../src/core/redis/reply';
 import { beginFault, continueFault } from '../../../../src/drills/drill/inject-fault';

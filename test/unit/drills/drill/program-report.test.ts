@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { programImpactLines } from '../../../../src/cli/core/client-report';
-import { toPublicDrillResult } from '../../../../src/cli/core/plain-drill';
+import { toPublicDrillResult } from '../../../../src/cli/core/drill-json';
 import {
   drillExpectationsOf,
   drillJunitReport,

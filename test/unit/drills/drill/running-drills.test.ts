@@ -3,9 +3,9 @@ import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
 import { TopologyStore } from '../../../../src/core/monitor/store';
 import { runningDrills, withDrillTracker } from '../../../../src/drills/drill/running-drills';
-import { nodeUsageFromSamples } from '../../../../src/drills/programs/forwarded/program-positions';
+import { nodeUsageFromSamples } from '../../../../src/drills/programs/forwarded/program-node-usage';
 import type { ProgramRecord } from '../../../../src/drills/programs/sampled/program-log';
-import { DashboardDrillSelector } from '../../../../src/ui/drills/shown-drill';
+import { DashboardDrillSelector } from '../../../../src/ui/drills/dashboard-drill';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 test('the start of a program and its drill are shown and canceled as one', async () => {

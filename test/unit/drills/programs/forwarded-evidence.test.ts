@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toPublicProgramResults } from '../../../../src/cli/core/plain-drill';
+import { toPublicProgramResults } from '../../../../src/cli/core/drill-json';
 import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { withoutNodeConnections } from '../../../../src/drills/programs/sampled/unnamed-nodes';
+import { withoutNodeConnections } from '../../../../src/drills/programs/sampled/node-connections';
 import { client } from './looks';
 
 const sentinelAt = (ip: string) =>

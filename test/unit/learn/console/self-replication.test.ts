@@ -4,7 +4,7 @@ import { structureToDisplay } from '../../../../src/core/model/health/replica-ch
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { shardNodesOf } from '../../../../src/core/model/topology';
-import { effectCheckFor } from '../../../../src/learn/console/follow-up';
+import { effectCheckFor } from '../../../../src/learn/console/effect-checks';
 import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { findStepShortcomings } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { effectCheckFor } from '../../../../src/learn/console/effect-checks';
 import { explainCommandError } from '../../../../src/learn/console/explain-error';
-import { effectCheckFor } from '../../../../src/learn/console/follow-up';
 import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { master, replica, sentinel } from '../../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import type { RedisServerAccess } from '../../../../src/core/monitor/roles';
+import type { RedisServerAccess } from '../../../../src/core/monitor/monitor-interfaces';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { findClusterSearchProblems } from '../../../../src/topologies/nodes/modules';
 import { refreshTimeSeriesClusterMap } from '../../../../src/topologies/nodes/refresh-time-series';
+import { findClusterSearchProblems } from '../../../../src/topologies/nodes/search-problems';
 import { changed, cluster, stopped } from '../../../fixtures/offline/broken';
 
 /** The modules of Redis 8 are in no package, so these servers reply as their sources say. */

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { settings } from '../../../../src/ui/core/settings';
-import { groupDiscoveredServersCommand } from '../../../../src/ui/diagnosis/belongs-to';
+import { groupDiscoveredServersCommand } from '../../../../src/ui/diagnosis/group-servers-command';
 import { choices } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 import { row } from '../../diagnosis/discovery/servers';

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { MAX_SERIES_POINTS, TimeSeriesBuffer } from '../../../../../src/core/monitor/history/ring-buffer';
+import {
+  MAX_SERIES_POINTS,
+  TimeSeriesBuffer,
+} from '../../../../../src/core/monitor/history/time-series-buffer';
 
 test('keeps the newest points, in order', () => {
   const ring = new TimeSeriesBuffer();

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memberAddressesOf } from '../../../../../src/diagnosis/discovery/grouping/addressed-topology';
-import { findGroupingDoubt } from '../../../../../src/diagnosis/discovery/grouping/doubts';
 import {
   groupServers,
   type ServerGroup,
 } from '../../../../../src/diagnosis/discovery/grouping/group-servers';
+import { findGroupingDoubt } from '../../../../../src/diagnosis/discovery/grouping/grouping-doubts';
 import {
   type AddressObservation,
   type ContainerObservation,

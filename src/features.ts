@@ -21,7 +21,7 @@ export const FEATURES: MonitorFeatures & SessionFeatures & FeatureHooks = {
   createDiscoverer: (options) => new ServerDiscovery(options),
   createDiagnoser: (source, isMigratingSlots) => new Diagnostics(source, isMigratingSlots),
   createSnapshotAnnotator: exerciseTrackerOf,
-  trackExerciseProgress: (monitor, diagnostics) =>
+  trackManualProgress: (monitor, diagnostics) =>
     new ExerciseProgressWriter(monitor, diagnostics, async (id) =>
       (await loadOnDemand()).recordEvidenceForExerciseReport(monitor, id),
     ),

@@ -10,7 +10,7 @@ import type { StoreChange } from '../monitor/store';
 export interface SessionFeatures {
   createDiagnoser(source: TopologySource, isMovingSlots?: (topologyId: string) => boolean): Diagnoser;
   /** Follows the user's progress with the topologies in manual mode, and writes it to the engine. */
-  trackExerciseProgress(
+  trackManualProgress(
     monitor: EngineMonitor,
     diagnostics: Diagnoser,
   ): DisposableLike & { flush(): Promise<void> };
@@ -65,7 +65,7 @@ export class EngineSession extends MonitoringSession<EngineMonitor> {
   readonly id: string;
   readonly requestedEngine: string | undefined;
   readonly #activityVolumes: ActivityVolumeStore;
-  readonly #exerciseProgressWriter: ReturnType<SessionFeatures['trackExerciseProgress']>;
+  readonly #progressWriter: ReturnType<SessionFeatures['trackManualProgress']>;
   readonly #stopTrackingLostWrites: () => void;
 
   constructor(options: EngineSessionOptions, features: SessionFeatures) {
@@ -73,7 +73,7 @@ export class EngineSession extends MonitoringSession<EngineMonitor> {
     this.id = `engine:${options.requestedEngine ?? ''}`;
     this.requestedEngine = options.requestedEngine;
     this.#activityVolumes = new ActivityVolumeStore(this.monitor, this.activity);
-    this.#exerciseProgressWriter = features.trackExerciseProgress(this.monitor, this.diagnostics);
+    this.#progressWriter = features.trackManualProgress(this.monitor, this.diagnostics);
     this.#stopTrackingLostWrites = features.trackLostWrites(this.monitor);
   }
 
@@ -86,12 +86,12 @@ export class EngineSession extends MonitoringSession<EngineMonitor> {
   /** Writes the activity logs and the user's progress to the engine. Call before the process ends. */
   async flush(): Promise<void> {
     await this.activity.whenIdle();
-    await Promise.all([this.#activityVolumes.flush(), this.#exerciseProgressWriter.flush()]);
+    await Promise.all([this.#activityVolumes.flush(), this.#progressWriter.flush()]);
   }
 
   override dispose(): void {
     this.#activityVolumes.dispose();
-    this.#exerciseProgressWriter.dispose();
+    this.#progressWriter.dispose();
     this.#stopTrackingLostWrites();
     super.dispose();
   }

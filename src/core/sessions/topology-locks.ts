@@ -117,8 +117,8 @@ export class TopologyLocks {
           });
         }
       };
-      const proveLock = async (): Promise<void> => lease && assertLockHeld(lease, topology, operation);
-      return await action({ ...operation, assertLockHeld: proveLock, withLockReleased: withoutLock });
+      const assertLockHeld = async (): Promise<void> => lease && assertLeaseHeld(lease, topology, operation);
+      return await action({ ...operation, assertLockHeld, withLockReleased: withoutLock });
     } finally {
       await unlock();
       this.#holders.delete(topology.id);
@@ -136,7 +136,7 @@ export class TopologyLocks {
 }
 
 /** @throws LockLostFailure, Failure */
-async function assertLockHeld(
+async function assertLeaseHeld(
   lease: Lease,
   { id, name }: TopologySnapshot,
   outerOperation: OperationContext,

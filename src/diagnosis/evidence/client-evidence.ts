@@ -10,7 +10,7 @@ import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration'
 import type { EvidenceRound } from './evidence-round';
 
 /** How the user reaches a node from a shell, as we do. @throws Failure */
-export async function readClientEvidence(
+export async function readRedisCliEvidence(
   node: NodeSnapshot,
   settings: ObservedSettings | undefined,
   { engine, targetTo, hasOurCertificates }: EvidenceRound,

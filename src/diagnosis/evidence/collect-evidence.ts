@@ -11,7 +11,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import { isRunningButTimingOut } from '../findings/containers/containers';
 import { findForeignSentinels } from '../findings/sentinel/foreign-sentinels';
-import { readClientEvidence } from './client-evidence';
+import { readRedisCliEvidence } from './client-evidence';
 import { isIntendedAsClusterMaster, readStrandedKeys } from './cluster-evidence';
 import {
   findUnreachableSearchPorts,
@@ -71,7 +71,7 @@ export async function gatherNodeEvidence(
     newErrors: errorCountIncreases(serverEvidence.errors, previous?.errors),
     writesPaused,
     strandedKeys,
-    client: await tryRead('client', () => readClientEvidence(node, serverEvidence.settings, round)),
+    client: await tryRead('client', () => readRedisCliEvidence(node, serverEvidence.settings, round)),
   };
   if (!engine) {
     const evidence: NodeEvidence = { at: round.now(), ...queriedEvidence };

@@ -4,8 +4,8 @@ import { throwIfCancelled, warnOnError } from '../../core/model/failure';
 import { streamForksInLogsAndInfo } from '../../core/model/losses/replication-log';
 import {
   lastSharedOffset,
+  promotionPointsInInfo,
   type StreamFork,
-  streamForksInInfo,
   streamPositionOf,
 } from '../../core/model/losses/stream-forks';
 import type { ReplicatedWrite, UnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
@@ -136,7 +136,7 @@ async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]
 /** INFO reports only each master's last promotion. The logs are read if that does not lead to another master. */
 async function findForks(task: Task<TopologyReader>, master: NodeSnapshot): Promise<StreamFork[]> {
   const { monitor, topology } = task;
-  const forks = streamForksInInfo(topology);
+  const forks = promotionPointsInInfo(topology);
   const position = streamPositionOf(master);
   const relatedNodes = position ? findNodesWithSharedHistory(task, master, position, forks) : [];
   if (relatedNodes.some(({ node }) => observedRole(node) === 'master')) return forks;

@@ -153,7 +153,7 @@ async function attemptCreation(
     monitor.log,
     temporary ? undefined : LEASE_RENEWAL_INTERVAL_MS,
   );
-  const proveLock = async (): Promise<void> => {
+  const assertLockHeld = async (): Promise<void> => {
     await operation.assertLockHeld?.();
     await assertStillCreator(lease, id, spec.name);
   };
@@ -199,7 +199,7 @@ async function attemptCreation(
     };
     const [nodes] = await allOrFirstError([launch(), imageStartOptions]);
     await checkSwarmNetwork(engine, nodes, [], operation);
-    await proveLock();
+    await assertLockHeld();
     if (leavesNodesUnconnected) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
     else {
       if (nodes.length > 1) operation.step(text('Connecting {0} nodes', nodes.length));
@@ -212,8 +212,8 @@ async function attemptCreation(
       if (reachableSpec !== requestedSpec) throw new ContainersUnreachable(reachableSpec);
     }
     const createdContainers = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
-    await proveLock();
-    await loadData?.(id, { ...operation, assertLockHeld: proveLock });
+    await assertLockHeld();
+    await loadData?.(id, { ...operation, assertLockHeld });
     if (loaderUser) await endSeedLockout(monitor, id, loaderUser);
     // With loaded data, every node gets the completion marker. Otherwise, removing the first node would remove the only
     // evidence that the loading has finished.

@@ -104,7 +104,7 @@ async function applyHold(
  * replicas can only be held once they run.
  * @throws Failure
  */
-export async function holdReplicaAtNextStart(
+export async function barPromotionAtNextStart(
   { monitor, topology }: Task<EngineAccess>,
   node: NodeSnapshot,
 ): Promise<void> {

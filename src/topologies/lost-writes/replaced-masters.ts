@@ -1,4 +1,4 @@
-import { streamForksInInfo } from '../../core/model/losses/stream-forks';
+import { promotionPointsInInfo } from '../../core/model/losses/stream-forks';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { mastersOf, replicationOf } from '../../core/model/topology';
 import { findReplacingMaster } from '../partition/plan-heal';
@@ -21,6 +21,6 @@ export const findReplacedMasters = (topology: TopologySnapshot): ReplacedMaster[
 /** Without sentinels or a cluster, nothing says which master is right. Whoever promoted a replica has meant that one. */
 function promotedReplicaOf(master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
   const replicationId = replicationOf(master)?.replicationId;
-  const fork = streamForksInInfo(topology).find(({ parent }) => parent.replicationId === replicationId);
+  const fork = promotionPointsInInfo(topology).find(({ parent }) => parent.replicationId === replicationId);
   return topology.nodes.find(({ id }) => id === fork?.node);
 }

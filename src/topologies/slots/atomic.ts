@@ -267,7 +267,7 @@ const REPLY_TIMEOUT_MS = 5000;
  * @returns the reply, or the name of the job that was found
  */
 async function startJobAtMostOnce(
-  { controlConnection, proveLock }: MigrationNode,
+  { controlConnection, assertLockHeld }: MigrationNode,
   command: readonly string[],
   findStartedJob: () => Promise<AtomicMigrationJob | undefined>,
 ): Promise<string> {
@@ -278,7 +278,7 @@ async function startJobAtMostOnce(
       if (!(error instanceof ConnectionLost) || resendCount === MAX_RESENDS) throw error;
       const startedJob = await findStartedJob();
       if (startedJob) return startedJob.name;
-      await proveLock();
+      await assertLockHeld();
     }
   }
 }

@@ -39,7 +39,7 @@ export class SlotTakeover {
     const deadline = performance.now() + RECOVERY_TIMEOUT_MS;
     // A slow network needs a later deadline.
     for (let allowedMs = MAX_CONFIRMATION_AGE_MS; performance.now() < deadline; await sleep(100)) {
-      await target.proveLock();
+      await target.assertLockHeld();
       const targetTime = await readServerTime(target);
       if (
         targetTime - this.#confirmedAsMasterAt > MAX_CONFIRMATION_AGE_MS &&
@@ -90,7 +90,7 @@ return 1`;
  * @throws Failure
  */
 export async function closeEmptySlots(node: MigrationNode, slots: readonly number[]): Promise<number[]> {
-  await node.proveLock();
+  await node.assertLockHeld();
   if ((await runSetSlotScript(node, CLOSE_EMPTY_SLOTS_SCRIPT, slots)) === undefined)
     await setSlotStates(node, slots, { state: 'stable' });
   const counts = await countNodeKeysInSlots(node, slots);

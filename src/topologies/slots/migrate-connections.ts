@@ -109,7 +109,7 @@ export class MigrateConnections {
         if (!(error instanceof ConnectionLost) || hasReplaceOption || resendCount === MAX_RESENDS)
           throw error;
         await connection.connect(timeoutMs);
-        await this.source.proveLock();
+        await this.source.assertLockHeld();
       }
     }
   }

@@ -58,7 +58,7 @@ export interface MigrationNode {
   /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
   readonly localConnection: NodeConnection | undefined;
   /** Awaited before the state of a slot is changed on it. @throws LockLostFailure, Failure */
-  readonly proveLock: () => Promise<void>;
+  readonly assertLockHeld: () => Promise<void>;
 }
 
 export const toConnectedServer = ({ name, controlConnection }: MigrationNode): ConnectedServer => ({
@@ -83,7 +83,7 @@ export class MigrationNodePool {
   constructor(
     private readonly monitor: RedisServerAccess,
     private topology: TopologySnapshot,
-    private readonly proveLock: () => Promise<void> = async () => {},
+    private readonly assertLockHeld: () => Promise<void> = async () => {},
   ) {}
 
   /** Sets up further nodes from a newer snapshot, in which more of them may respond. */
@@ -100,7 +100,7 @@ export class MigrationNodePool {
     const myselfEntry = node && myselfEntryOf(node);
     if (!node || !target) throw new Failure(text('Node {0} no longer exists.', node?.name ?? nodeId));
     if (!myselfEntry) throw new Failure(text('{0} is not responding', node.name));
-    const createControlConnection = () => new ControlConnection(target, this.proveLock);
+    const createControlConnection = () => new ControlConnection(target, this.assertLockHeld);
     const controlConnection = createControlConnection();
     const migrationNode: MigrationNode = {
       id: nodeId,
@@ -109,7 +109,7 @@ export class MigrationNodePool {
       address: hostOf(node) ?? myselfEntry.ip,
       port: node.port,
       hadSlots: claimedSlotsOf(node).length > 0,
-      proveLock: this.proveLock,
+      assertLockHeld: this.assertLockHeld,
       replicatesSetSlot: replicatesSetSlot(node),
       connectionTarget: target,
       migrateConnections: Array.from({ length: MIGRATE_CONNECTION_COUNT }, () => new NodeConnection(target)),
@@ -212,7 +212,7 @@ async function sendSetSlots(
     // While this process stood still, another may have closed these slots. Connect first, so that nothing is waited for
     // between the proof and the commands.
     await connection.connect(timeLimits.stalledReply).catch(throwNoReply);
-    await node.proveLock();
+    await node.assertLockHeld();
     const commands = remainingSlots.map((slot) => setSlotCommand(slot, state));
     const replies = await connection.batch(commands, timeLimits.stalledReply).catch(throwNoReply);
     const refusals = replies.flatMap((reply, i) =>
@@ -290,7 +290,7 @@ export const MAX_RESENDS = 5;
 class ControlConnection extends NodeConnection {
   constructor(
     target: ServerTarget,
-    private readonly proveLock: () => Promise<void>,
+    private readonly assertLockHeld: () => Promise<void>,
   ) {
     super(target);
   }
@@ -328,7 +328,7 @@ class ControlConnection extends NodeConnection {
           throw error;
         // Connect first, so that nothing is waited for between the proof and the commands.
         await this.connect(timeoutMs);
-        if (writeCommands.length > 0) await this.proveLock();
+        if (writeCommands.length > 0) await this.assertLockHeld();
       }
     }
   }

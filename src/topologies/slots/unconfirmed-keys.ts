@@ -23,7 +23,7 @@ export class UnconfirmedKeys {
   readonly #keys = new Map<string, readonly SentKey[]>();
   readonly #runningRetractions = new Map<string, Promise<void>>();
 
-  constructor(private readonly proveLock: () => Promise<void>) {}
+  constructor(private readonly assertLockHeld: () => Promise<void>) {}
 
   /** Records the keys that a source has kept, from its reply to {@link remainingKeysCommand}. */
   record(slot: number, target: MigrationNode, reply: unknown): void {
@@ -70,7 +70,7 @@ export class UnconfirmedKeys {
     await controlConnection.run(['PING']);
     for (const id of findSenderClientIds(String(await controlConnection.run(['CLIENT', 'LIST'])), source))
       await controlConnection.run(['CLIENT', 'KILL', 'ID', id]);
-    await this.proveLock();
+    await this.assertLockHeld();
     const replies = await controlConnection.batchBytes(
       [['ASKING'], ['EVAL', RETRACT_SCRIPT, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
       RETRACT_TIMEOUT_MS,

@@ -17,7 +17,7 @@ import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { PROMOTE_COMMAND } from '../failover/failover-plan';
 import {
-  holdReplicaAtNextStart,
+  barPromotionAtNextStart,
   holdReplicaFromPromotion,
   postponeSentinelFailover,
   SENTINEL_NOTICE_DELAY_MS,
@@ -235,7 +235,7 @@ export class TopologyStarter implements Task {
           }
           // This comes second, because with the longer timeout a sentinel no longer takes a paused replica for down.
           if (this.#sentinelGuard.isWatched) await refuseIfChosenForPromotion(analyzer, replica);
-          if (!isRunningOrPaused(replica)) await holdReplicaAtNextStart(analyzer, replica);
+          if (!isRunningOrPaused(replica)) await barPromotionAtNextStart(analyzer, replica);
           this.#runAfterStart(replica.id, hold);
         } else await hold();
       }

@@ -69,7 +69,7 @@ beforeEach(() => {
     discovery: {
       waitForExaminations: async () => false,
       containerNamed: (name: string) => (name === 'spare' ? { state: 'exited' } : undefined),
-      stoppedNames: [],
+      stoppedServerContainerNames: [],
     },
   };
   vi.spyOn(application, 'createApplication').mockReturnValue({
@@ -77,7 +77,7 @@ beforeEach(() => {
     monitor,
     features: { undoInterruptedDrills: async () => [] },
     activity: { findLosses: async () => [] },
-    forId: () => ({ monitor }),
+    forEngineHosting: () => ({ monitor }),
     close: async () => {},
   } as never);
   vi.spyOn(logs, 'readNodeLogs').mockImplementation(async (_, nodes) => nodes as never);

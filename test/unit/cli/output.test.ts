@@ -61,8 +61,8 @@ test('texts below the entry points name no command, menu or view of the editor',
   const layers = ['core', 'topologies', 'diagnosis', 'compose', 'drills', 'learn', 'api'].map(
     (layer) => `src/${layer}`,
   );
-  // The second text of inEditor() has no arguments, and only the editor shows it.
-  const editorWording = /(inEditor\(\s*(?:text\(.*?\)|\w+),)\s*text\(\s*'[^']*',?\s*\)/gs;
+  // The second text of withEditorWording() has no arguments, and only the editor shows it.
+  const editorWording = /(withEditorWording\(\s*(?:text\(.*?\)|\w+),)\s*text\(\s*'[^']*',?\s*\)/gs;
   const found = sourceFiles(...layers).flatMap((file) =>
     templateCalls(readText(file).replace(editorWording, '$1')).flatMap(({ template = '' }) =>
       editorOnly.test(template) ? [`${file}: ${template}`] : [],

@@ -3,7 +3,7 @@
 import type { StreamPosition } from '../copies/copy';
 import type { ServerLogEntry } from '../observed/evidence/log';
 import type { TopologySnapshot } from '../snapshot';
-import { type StreamFork, streamForksInInfo } from './stream-forks';
+import { promotionPointsInInfo, type StreamFork } from './stream-forks';
 
 export interface LoggedPromotion extends Omit<StreamFork, 'node'> {
   readonly at: number;
@@ -201,6 +201,6 @@ export function streamForksInLogsAndInfo(
     loggedForks.some(({ replicationId }) => replicationId === fork.replicationId);
   return [
     ...loggedForks.filter(({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster'),
-    ...streamForksInInfo(topology).filter((fork) => !isLogged(fork)),
+    ...promotionPointsInInfo(topology).filter((fork) => !isLogged(fork)),
   ];
 }

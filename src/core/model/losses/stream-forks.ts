@@ -14,7 +14,7 @@ export interface StreamFork {
 }
 
 /** A replica's second id only tells how far that replica had come, so masters alone are asked. */
-export const streamForksInInfo = (topology: TopologySnapshot): StreamFork[] =>
+export const promotionPointsInInfo = (topology: TopologySnapshot): StreamFork[] =>
   mastersOf(topology).flatMap((node) => {
     const replication = replicationOf(node);
     if (!replication) return [];

@@ -157,13 +157,13 @@ describeRows<[TopologyShape, number]>([
     const victim = replicaOf(id);
     const isHeld = Promise.withResolvers<void>();
     const goOn = Promise.withResolvers<void>();
-    const proveLock = (): Promise<void> => {
+    const assertLockHeld = (): Promise<void> => {
       isHeld.resolve();
       return goOn.promise;
     };
     const restart = runNodeAction(app, 'restart', [{ node: victim, topology: lab.get(id) }], {
       ...work(),
-      assertLockHeld: proveLock,
+      assertLockHeld,
     });
     await isHeld.promise;
     await act('kill', id, [victim]);

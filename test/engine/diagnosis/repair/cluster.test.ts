@@ -202,13 +202,13 @@ test.each(['owner', 'other'] as const)(
       isLost = true;
       return verdict;
     };
-    const proveLock = async () => {
+    const assertLockHeld = async () => {
       if (isLost) throw new Error('the lock is lost');
     };
     const plan = agreed(await repairer.plan(id, await repairOf('open-slots')));
-    await expect(
-      executeRepairPlan(repairer, id, plan, { ...work(), assertLockHeld: proveLock }),
-    ).rejects.toThrow('the lock is lost');
+    await expect(executeRepairPlan(repairer, id, plan, { ...work(), assertLockHeld })).rejects.toThrow(
+      'the lock is lost',
+    );
     expect(await say(owner, 'GET', key)).toBe('one');
     expect(await say(other, 'CLUSTER', 'COUNTKEYSINSLOT', slot)).toBe(1);
     await repairer.repair(id, await repairOf('open-slots'));

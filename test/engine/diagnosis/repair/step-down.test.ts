@@ -30,10 +30,10 @@ onServers('redis:8.0', (image) => {
     await fixture.run(written, 'REPLICAOF', 'NO', 'ONE');
     const plan = agreed(await repairer.plan(t.id, repoint(written.id)));
     // The lock is proven between a step's check and its commands.
-    const proveLock = async () => void (await fixture.run(written, 'SET', 'late', 'v'));
-    await expect(
-      executeRepairPlan(repairer, t.id, plan, { ...work(), assertLockHeld: proveLock }),
-    ).rejects.toThrow('is itself a master');
+    const assertLockHeld = async () => void (await fixture.run(written, 'SET', 'late', 'v'));
+    await expect(executeRepairPlan(repairer, t.id, plan, { ...work(), assertLockHeld })).rejects.toThrow(
+      'is itself a master',
+    );
     await pollTopology(fixture.monitor, t.id);
     expect(observedRole(node(fixture.get(t.id), ({ id }) => id === written.id))).toBe('master');
     expect(await fixture.run(written, 'MGET', 'early', 'late')).toEqual(['v', 'v']);

@@ -294,14 +294,14 @@ onServers('redis:8.8', (image) => {
     const master = headOf(t);
     let stoodStill = false;
     // As if this process had stood still until the pause of writes expired.
-    const proveLock = async () => {
+    const assertLockHeld = async () => {
       if (stoodStill) return;
       stoodStill = true;
       await fixture.run(master, 'CLIENT', 'UNPAUSE');
       await put(master, 100);
     };
     await recreateNode(
-      { monitor: fixture.monitor, topology: t, operation: { ...work(), assertLockHeld: proveLock } },
+      { monitor: fixture.monitor, topology: t, operation: { ...work(), assertLockHeld } },
       recreation(master),
       [],
     );

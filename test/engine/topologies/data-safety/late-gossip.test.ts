@@ -154,11 +154,11 @@ test('an undo that is interrupted while it waits can be finished', {
   timeout: 90_000,
 }, async () => {
   const { id, to, isWaiting } = await withSlotToReverse();
-  const proveLock = async () => {
+  const assertLockHeld = async () => {
     if (await isWaiting()) throw new LockLostFailure(text('Another window has taken over'));
   };
   await expect(
-    undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, { ...work(), assertLockHeld: proveLock }),
+    undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, { ...work(), assertLockHeld }),
   ).rejects.toThrow('taken over');
   expect(await isWaiting()).toBe(true);
   await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');

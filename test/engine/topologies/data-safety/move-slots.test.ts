@@ -146,7 +146,7 @@ onEveryServer('redis:8.0', (image) => {
     const migrations = new MigrationRegistry();
     const move = moveOf(from, to, [slot]);
     let isLost = false;
-    const proveLock = async () => {
+    const assertLockHeld = async () => {
       if (isLost) throw new LockLostFailure(text('another one may have taken over'));
     };
     const moving = moveSlots(
@@ -154,7 +154,7 @@ onEveryServer('redis:8.0', (image) => {
         monitor: fixture.monitor,
         operation: {
           ...work(),
-          assertLockHeld: proveLock,
+          assertLockHeld,
         },
       },
       migrations,

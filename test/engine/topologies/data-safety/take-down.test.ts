@@ -330,12 +330,12 @@ test('a replica and sentinels that an interrupted restart has left held back are
   await cutLink(t, replica(t));
   await put(headOf(t), 100);
   const operation = work();
-  const proveLock = async () => {
+  const assertLockHeld = async () => {
     if ((await records(t)).length > sentinelsOf(t).length + 1) throw new LockLostFailure(text('gone'));
   };
-  await expect(
-    restartNodes(monitor, [headOf(t).id], { ...operation, assertLockHeld: proveLock }),
-  ).rejects.toThrow('gone');
+  await expect(restartNodes(monitor, [headOf(t).id], { ...operation, assertLockHeld })).rejects.toThrow(
+    'gone',
+  );
   const finding = (await repairer.wrong(t.id)).find(({ rule }) => rule === 'held-back');
   expect(finding?.nodes).toEqual([replica(t), ...sentinelsOf(t)].map(({ id }) => id));
   if (finding?.remedy.kind !== 'action') throw new Error('no repair');

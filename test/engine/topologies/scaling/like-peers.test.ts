@@ -130,10 +130,11 @@ test('a new cluster replica is like its own master, and is kept once it has the 
 test('a replica is kept if its master dies while it is being removed', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const [master, replica] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
-  const proveLock = async () => killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
+  const assertLockHeld = async () =>
+    killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   await expect(
     removeNode(
-      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld: proveLock } },
+      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld } },
       new MigrationRegistry(),
       t.id,
       replica.id,

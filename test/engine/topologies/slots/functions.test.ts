@@ -147,13 +147,13 @@ onEveryServer('redis:8.0', (image) => {
     const [from, to] = [master(t, 0), master(t, 1)];
     let loading: Promise<unknown> | undefined;
     // A move proves its lock before it changes its first slot.
-    const proveLock = async (): Promise<void> => {
+    const assertLockHeld = async (): Promise<void> => {
       loading ??= load(from, 'late');
       await loading;
     };
     const moves = [{ from: from.id, to: to.id, slots: claimedSlotsOf(from) }];
     await moveSlots(
-      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld: proveLock } },
+      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld } },
       new MigrationRegistry(),
       t.id,
       moves,

@@ -164,17 +164,15 @@ describe('replication', () => {
     const sender = await startElsewhere();
     const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, id, 'with traffic');
     onTestFinished(async () => tryDeleteBackup(fixture.monitor, await fixture.engine(), backup));
-    const proveLock = vi.fn(async () => {
+    const assertLockHeld = vi.fn(async () => {
       await expect(begin()).rejects.toThrow('during a restore');
       await expect(stopTrafficAndRemoveKeys(app, topology())).rejects.toThrow('during a restore');
     });
-    expect(
-      await restoreBackup(fixture.monitor, backup, id, { ...work(), assertLockHeld: proveLock }),
-    ).toEqual({
+    expect(await restoreBackup(fixture.monitor, backup, id, { ...work(), assertLockHeld })).toEqual({
       keys: 1000,
       expired: 0,
     });
-    expect(proveLock).toHaveBeenCalled();
+    expect(assertLockHeld).toHaveBeenCalled();
     expect(await resultOf(sender)).toMatchObject({ reason: 'restore' });
   });
 

@@ -82,8 +82,8 @@ test('an unfinished topology is creating while a process works on it, then incom
   expect(state({ isAbandoned: () => false })).toBe('creating');
   expect(state()).toBe('incomplete');
   expect(state({}, two.slice(1))).toBe('partial');
-  expect(state({ complete: new Set(['t']) })).toBe('complete');
-  expect(state({ creating: new Set(['t']) })).toBe('creating');
+  expect(state({ completeTopologyIds: new Set(['t']) })).toBe('complete');
+  expect(state({ creatingTopologyIds: new Set(['t']) })).toBe('creating');
 });
 
 test('fewer nodes than were created may be on machines that were down when we connected', () => {

@@ -91,10 +91,10 @@ test('a node with a bad connection is away for one second in every four, until a
     beforeMs = lastedMs;
   }
   expect(told).toEqual(['connect', 'disconnect', 'connect']);
-  const proveLock = async () => {
+  const assertLockHeld = async () => {
     throw new LockLostFailure(text('x'));
   };
-  const next = continueFault({ monitor, operation: { ...operation, assertLockHeld: proveLock } }, flaky, {
+  const next = continueFault({ monitor, operation: { ...operation, assertLockHeld } }, flaky, {
     beforeMs,
     lastedMs: 8100,
   });

@@ -96,7 +96,7 @@ test('a front end changes a topology only through a use case, which locks it and
   const isBareOperation = (file: string): boolean =>
     FOLDERS.slice(1).includes(topOf(file)) &&
     imports.has(file) &&
-    /\b(proveLock|Provisioner)\b/.test(readText(file)) &&
+    /\b(assertLockHeld|NodeProvisioner)\b/.test(readText(file)) &&
     !imports.get(file)?.includes('src/core/application.ts');
   expect(files.filter(isBareOperation)).toContain('src/topologies/start-stop/take-down.ts');
   const ofFrontEnds = importsWhere(

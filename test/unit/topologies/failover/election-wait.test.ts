@@ -17,7 +17,7 @@ const LOG = [
 
 const WON = {
   ageMs: 9400,
-  requestAgeMs: 9300,
+  voteRequestAgeMs: 9300,
   master: '172.21.0.2:7200',
   isWon: true,
   isBeforeRestart: false,

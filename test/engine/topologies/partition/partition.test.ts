@@ -47,7 +47,7 @@ async function splitBrain(shape: TopologyShape, image: string, changes: Partial<
   const client = connect(successor, access);
   const read = async (): Promise<number> => Number(await client.get(KEY));
   await expect.poll(read, { timeout: 10_000 }).toBeLessThanOrEqual(atCut + 1);
-  expect(writer.last).toBeGreaterThan(atCut + 10);
+  await expect.poll(() => writer.last).toBeGreaterThan(atCut + 10);
   expect(writer.isConnected).toBe(true);
   await expect
     .poll(

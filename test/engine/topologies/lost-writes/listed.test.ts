@@ -112,7 +112,7 @@ onServers('redis:8.8', (image) => {
 
 test('if lost writes exceed the backlog, lost-writes says so and starts no full sync, and diff finds the keys', async () => {
   const changes = { ...QUICK.sentinel, extraConfig: ['repl-backlog-size 16kb'] };
-  const { name, master, client, heir, demotion } = await unwatched(lab, 'sentinel', 'redis:8.8', changes);
+  const { name, master, client, heir } = await unwatched(lab, 'sentinel', 'redis:8.8', changes);
   await succeed('partition', name, master.name);
   await heir();
   for (let i = 0; i < 300; i++) await client.set(`order:${i}`, 'x'.repeat(1000));
@@ -122,8 +122,6 @@ test('if lost writes exceed the backlog, lost-writes says so and starts no full 
     .toMatch(/more than its\s+replication\s+backlog/);
   expect(await fullSyncs(client)).toBe(syncsBefore);
   await succeed('heal', name);
-  // Only the log of the resynchronization tells that the overflow was more than pings.
-  await demotion();
   const [loss] = (await json('lost-writes', name)).losses;
   expect(loss).toMatchObject({
     certain: true,

@@ -2,6 +2,7 @@
 
 import { isBoundToLoopbackOnly } from '../../core/model/addresses/addresses';
 import { myselfEntryOf } from '../../core/model/cluster-facts';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { versionInImageTag } from '../../core/model/images/server-version';
 import { type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
@@ -10,7 +11,6 @@ import { findKnownImageByName } from '../../core/startup/images';
 import {
   BUS_PROTECTION_DIRECTIVE,
   DISABLE_BUS_PROTECTION_LINE,
-  hasBusProtectedMode,
 } from '../../topologies/server-config/cluster-bus';
 import { createSettingChange } from '../change';
 import type { ComposeProblem, ComposeProblemDetails } from '../problem';
@@ -87,7 +87,7 @@ function busProtectionProblem(
     member.node?.evidence?.fatalLine?.includes(BUS_PROTECTION_DIRECTIVE) === true;
   const tagProtectsBus =
     version !== undefined &&
-    hasBusProtectedMode(version) &&
+    serverSupports(version, 'clusterBusProtectedMode') &&
     member.start.command !== undefined &&
     findKnownImageByName(member.baseImage)?.family !== 'stack';
   if (!hasRefusedPlaintextBus && (context.isLive || !tagProtectsBus)) return undefined;

@@ -14,7 +14,7 @@ import { inferredEvidenceLine } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { sentinelViewsOf } from '../../core/model/topology';
-import { DISABLE_BUS_PROTECTION_LINE, hasBusProtectedMode } from '../../topologies/server-config/cluster-bus';
+import { DISABLE_BUS_PROTECTION_LINE } from '../../topologies/server-config/cluster-bus';
 import { latestLogEntries } from '../logs/log-causes';
 import { aclRefusalLine, recentAclRefusals } from '../recent-refusals';
 import { withRestartAdvice } from '../restart-advice';
@@ -34,7 +34,9 @@ export function findClusterModeMismatch({ kind, to }: NodeLink): LinkMismatch | 
   if (kind !== 'bus' || settingValueOf(to, 'cluster-enabled') !== 'no') return undefined;
   const serverVersion = 'server' in to.answer ? serverVersionOf(to.answer.server) : undefined;
   const isBusProtected =
-    serverVersion && hasBusProtectedMode(serverVersion) && settingValueOf(to, 'tls-cluster') !== 'yes';
+    serverVersion &&
+    serverSupports(serverVersion, 'clusterBusProtectedMode') &&
+    settingValueOf(to, 'tls-cluster') !== 'yes';
   return {
     aspect: 'mode',
     cause: text('the target node is not in cluster mode (cluster-enabled no)'),

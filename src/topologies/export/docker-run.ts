@@ -1,8 +1,9 @@
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
-import { DISABLE_BUS_PROTECTION_LINE, hasBusProtectedMode } from '../server-config/cluster-bus';
+import { DISABLE_BUS_PROTECTION_LINE } from '../server-config/cluster-bus';
 
 /**
  * The commands that create the containers of a topology, unconnected, with the same names and addresses. They need no
@@ -16,7 +17,9 @@ export function dockerRunLines(
 ): string[] {
   const commandLine = (...args: string[]): string => args.map(quoteShellArg).join(' ');
   const { product } = server;
-  const busOption = hasBusProtectedMode(server) ? ` --${DISABLE_BUS_PROTECTION_LINE}` : '';
+  const busOption = serverSupports(server, 'clusterBusProtectedMode')
+    ? ` --${DISABLE_BUS_PROTECTION_LINE}`
+    : '';
   const clusterOptions =
     spec?.shape === 'cluster'
       ? ` --cluster-enabled yes --cluster-node-timeout ${spec.nodeTimeoutMs}${busOption}`

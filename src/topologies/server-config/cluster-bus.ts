@@ -12,9 +12,6 @@ export const BUS_PROTECTION_DIRECTIVE = 'cluster-bus-port-protected-mode';
 
 export const DISABLE_BUS_PROTECTION_LINE = `${BUS_PROTECTION_DIRECTIVE} no`;
 
-export const hasBusProtectedMode = (server: ServerVersion): boolean =>
-  serverSupports(server, 'clusterBusProtectedMode');
-
 const isDirectiveOn = (directive: string, conf: string): boolean =>
   lastDirectiveArgs(directive, parseDirectives(conf))?.[0]?.toLowerCase() === 'yes';
 
@@ -31,7 +28,8 @@ const disablesBusProtection = (line: string): boolean =>
  */
 export function withBusProtectedModeAdapted(conf: string, server: ServerVersion): string {
   const lines = conf.split('\n');
-  if (!hasBusProtectedMode(server)) return lines.filter((line) => !disablesBusProtection(line)).join('\n');
+  if (!serverSupports(server, 'clusterBusProtectedMode'))
+    return lines.filter((line) => !disablesBusProtection(line)).join('\n');
   if (!hasBusWithoutTls(conf) || lastDirectiveArgs(BUS_PROTECTION_DIRECTIVE, parseDirectives(conf)))
     return conf;
   const clusterEnabledIndex = lines.findLastIndex((line) => isDirectiveOn('cluster-enabled', line));

@@ -65,7 +65,7 @@ export function makeSample(image: string, say: Say): Promise<Sample> {
     } else {
       say('creating a sample topology: 1 master, 2 replicas, 3 sentinels');
       const spec = await withFreePortRanges(await monitor.connect(), defaultSpec('sentinel', NAME, image));
-      await createTopology(monitor, spec, {}, quietly);
+      await createTopology({ monitor, operation: quietly }, spec, {});
       await monitor.refresh();
     }
     const sample = sampleIn(monitor);
@@ -89,6 +89,6 @@ export function makeSample(image: string, say: Say): Promise<Sample> {
 export function removeSample(): Promise<void> {
   return withLab(async (monitor) => {
     const sample = sampleIn(monitor);
-    if (sample) await removeTopology(monitor, sample.id, quietly);
+    if (sample) await removeTopology({ monitor, operation: quietly }, sample.id);
   });
 }

@@ -62,9 +62,9 @@ async function compare(
   const theirs: number[] = [];
   for (let i = 0; i < RUNS; i++) {
     const began = performance.now();
-    const { id } = await createTopology(monitor, spec, {}, operation);
+    const { id } = await createTopology({ monitor, operation }, spec, {});
     ours.push(performance.now() - began);
-    await removeTopology(monitor, id, operation);
+    await removeTopology({ monitor, operation }, id);
     theirs.push(await makeByHand(engine, shape, image, uniqueName(`byhand-${shape}`), 22_000));
   }
   const row = { ours: median(ours), theirs: median(theirs) };

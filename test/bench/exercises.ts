@@ -28,7 +28,7 @@ export async function run(say: Say): Promise<BenchResult> {
         const began = performance.now();
         const id = await create(spec);
         const ms = Math.round(performance.now() - began);
-        await removeTopology(app.monitor, id, work);
+        await removeTopology({ monitor: app.monitor, operation: work }, id);
         return ms;
       };
       const theirs = await time((spec) => setUpTopology(app, spec, undefined, work));

@@ -42,7 +42,7 @@ export async function run(say: Say): Promise<BenchResult> {
     firstPort: 23_600,
   };
   const spec = await withFreePortRanges(await monitor.connect(), wish);
-  const { id } = await createTopology(monitor, spec, {}, work);
+  const { id } = await createTopology({ monitor, operation: work }, spec, {});
   const master = monitor.store.get(id)?.nodes[0];
   const address = ['-h', master?.container?.ip ?? '127.0.0.1', '-p', `${spec.firstPort}`];
   const writes = ['-t', 'set', '-d', '100', '-r', '10000', '-c', '50', '-P', '16', '-n', '2000000000', '-q'];
@@ -78,7 +78,7 @@ export async function run(say: Say): Promise<BenchResult> {
     }
   } finally {
     load.kill();
-    await removeTopology(monitor, id, work);
+    await removeTopology({ monitor, operation: work }, id);
     monitor.dispose();
   }
   const row = (what: string, column: 1 | 2): BenchRow => {

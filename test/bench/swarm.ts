@@ -78,9 +78,9 @@ async function againstHand(monitor: EngineMonitor, swarm: Swarm, say: Say): Prom
   for (let i = 0; i < RUNS; i++) {
     const spec = await withFreePortRanges(engine, specOf('ours', 3));
     let began = performance.now();
-    const { id } = await createTopology(monitor, spec, {}, work);
+    const { id } = await createTopology({ monitor, operation: work }, spec, {});
     ours.push(performance.now() - began);
-    await removeTopology(monitor, id, work);
+    await removeTopology({ monitor, operation: work }, id);
     began = performance.now();
     await execute('bash', [script, 'by-hand', IMAGE, ...hosts], { timeout: 120_000 });
     theirs.push(performance.now() - began);
@@ -112,7 +112,7 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
   };
   const spec = await withFreePortRanges(engine, wish);
   const began = performance.now();
-  const { id } = await createTopology(monitor, spec, {}, work);
+  const { id } = await createTopology({ monitor, operation: work }, spec, {});
   const made = (performance.now() - began) / 1000;
   try {
     const topology = await allAnswering(monitor, id, say);
@@ -136,7 +136,7 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
       row(`extension host, ${nodes} nodes`, cost.percent, '% of a core', 10),
     ];
   } finally {
-    await removeTopology(monitor, id, work);
+    await removeTopology({ monitor, operation: work }, id);
   }
 }
 

@@ -41,7 +41,10 @@ async function compare(fixture: Fixture, spec: Spec, say: Say): Promise<BenchRow
   const { id } = await fixture.create(spec);
   const plain: number[] = [];
   for (let i = 0; i < FAILOVERS; i++)
-    plain.push((await underWriteApart(id, (master) => runFailover(monitor, id, master, work()))).waitedMs);
+    plain.push(
+      (await underWriteApart(id, (master) => runFailover({ monitor, operation: work() }, id, master)))
+        .waitedMs,
+    );
   const { result, waitedMs, lost, acknowledged } = await underWriteApart(id, () =>
     rollingRestart({ monitor, operation: work() }, id, { image: 'redis:8.0' }),
   );

@@ -78,7 +78,11 @@ async function measure(monitor: EngineMonitor, size: Size, say: Say): Promise<Be
     firstPort: 23_000,
   };
   const engine = await monitor.connect();
-  const { id } = await createTopology(monitor, await withFreePortRanges(engine, wish), {}, work);
+  const { id } = await createTopology(
+    { monitor, operation: work },
+    await withFreePortRanges(engine, wish),
+    {},
+  );
   try {
     const topology = monitor.store.get(id);
     if (!topology) throw new Error('the topology is gone');
@@ -112,7 +116,7 @@ async function measure(monitor: EngineMonitor, size: Size, say: Say): Promise<Be
         : [row(`each server beyond unwatched, ${nodes}`, servers, serverGoal)]),
     ];
   } finally {
-    await removeTopology(monitor, id, work);
+    await removeTopology({ monitor, operation: work }, id);
   }
 }
 

@@ -23,11 +23,11 @@ describe("a node's log", function () {
   before(async () => {
     api = await activated();
     const spec = { ...defaultSpec('replication', name, 'redis:8.0'), firstPort: 25_579 };
-    ({ id } = await createTopology(api.monitor, spec, {}, work));
+    ({ id } = await createTopology({ monitor: api.monitor, operation: work }, spec, {}));
   });
 
   after(async () => {
-    if (id) await removeTopology(api.monitor, id, work);
+    if (id) await removeTopology({ monitor: api.monitor, operation: work }, id);
     await commands.executeCommand('workbench.action.closePanel');
   });
 

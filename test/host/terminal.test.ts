@@ -33,11 +33,13 @@ describe('redis-cli in a terminal', function () {
     api = await activated();
     const plain = defaultSpec('replication', `cli-${Date.now().toString(36)}`, 'redis:8.0');
     const spec = { ...plain, firstPort: 25_479, auth: 'password' as const };
-    ({ id } = await createTopology(api.monitor, spec, { password: 'abcDEF123456' }, work));
+    ({ id } = await createTopology({ monitor: api.monitor, operation: work }, spec, {
+      password: 'abcDEF123456',
+    }));
   });
 
   after(async () => {
-    if (id) await removeTopology(api.monitor, id, work);
+    if (id) await removeTopology({ monitor: api.monitor, operation: work }, id);
   });
 
   it('is authenticated, on the right port, as wide as the terminal, and ends with its program', async () => {

@@ -31,10 +31,9 @@ export class Topologies {
       ...changes,
     };
     const { id } = await createTopology(
-      monitor,
+      { monitor, operation: work },
       await withFreePortRanges(await monitor.connect(), spec as Spec),
       {},
-      work,
     );
     this.#made.push(id);
     return id;
@@ -46,6 +45,6 @@ export class Topologies {
   }
 
   async removeAll(): Promise<void> {
-    for (const id of this.#made) await removeTopology(this.api.monitor, id, work);
+    for (const id of this.#made) await removeTopology({ monitor: this.api.monitor, operation: work }, id);
   }
 }

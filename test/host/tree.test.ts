@@ -36,12 +36,12 @@ describe('the tree', function () {
     api = await activated();
     await commands.executeCommand('redisTopologyLab.topologies.focus');
     const spec = { ...defaultSpec('replication', name, 'redis:8.0'), firstPort: 25_379 };
-    ({ id } = await createTopology(api.monitor, spec, {}, work));
+    ({ id } = await createTopology({ monitor: api.monitor, operation: work }, spec, {}));
     await showsIcon(id, 'pass-filled');
   });
 
   after(async () => {
-    if (id) await removeTopology(api.monitor, id, work);
+    if (id) await removeTopology({ monitor: api.monitor, operation: work }, id);
   });
 
   it('shows a topology, its master and the replicas beneath it', () => {

@@ -15,7 +15,7 @@ export async function record(ns: Namespace, name: string): Promise<void> {
   if (!process.env.LAB_RECORD) return;
   const monitor = new AddressMonitor({ log: testLog });
   const diagnostics = new Diagnostics(monitor);
-  const survey = await findPods(monitor, { namespace: ns.name, readsSecrets: true }, work());
+  const survey = await findPods({ monitor, operation: work() }, { namespace: ns.name, readsSecrets: true });
   monitor.watch(survey);
   const evidence: Record<string, unknown> = {};
   for (const { id } of monitor.store.topologies) {

@@ -66,7 +66,7 @@ export async function runOnServersAtUrl(
   const monitor = new AddressMonitor({ log: out.log });
   const diagnostics = new Diagnostics(monitor);
   try {
-    const survey = await surveyServersByAddress(monitor, access, operation).catch((error: unknown) => {
+    const survey = await surveyServersByAddress({ monitor, operation }, access).catch((error: unknown) => {
       throw error instanceof AccessInputNeeded
         ? toMissingAccessFailure(error, command, url, login !== undefined)
         : error;

@@ -132,7 +132,13 @@ async function prepareTopology(
     app,
     topologyArg,
   );
-  if (login) name = (await logInToTopology(app.monitor, await readTopology(app, name), login, operation)).id;
+  if (login)
+    name = (
+      await logInToTopology(
+        { monitor: app.monitor, topology: await readTopology(app, name), operation },
+        login,
+      )
+    ).id;
   const warn = (note: Text): void => out.warn(note);
   const openedTopology = await (options.dryRun
     ? readTopology(app, name)

@@ -119,7 +119,7 @@ async function runUpCommand(invocation: CliInvocation, request: CliUpRequest): P
       topology.id,
       caCertificateFolder(),
     );
-    await waitForPublishedPorts(app.monitor, topology.id, operation);
+    await waitForPublishedPorts({ monitor: app.monitor, operation }, topology.id);
     if (allAddressMappings(info).length > 0 && !(await canReachContainerAddresses(app.monitor, topology.id)))
       out.warn(
         text(

@@ -242,7 +242,7 @@ export class ProjectBackups implements AsyncDisposable {
     for (const { topology } of listServers()) await monitor.queryNodes(topology.id);
     const lockedNodeIds = listServers().flatMap(({ node }) => (refusesOurPassword(node) ? node.id : []));
     if (this.login && lockedNodeIds.length > 0)
-      await tryAndSaveLogin(monitor, lockedNodeIds, this.login, this.operation);
+      await tryAndSaveLogin({ monitor, operation: this.operation }, lockedNodeIds, this.login);
     return listServers();
   }
 
@@ -261,7 +261,7 @@ export class ProjectBackups implements AsyncDisposable {
       const missesLaterWrites =
         this.#serversToStop.some((one) => one.node.id === node.id) && !this.#writeBlocks.has(node);
       if (!cluster) {
-        const backup = await backUpNode(monitor, topology, node, lockedOperation, {
+        const backup = await backUpNode({ monitor, topology, operation: lockedOperation }, node, {
           areWritesPaused: isPaused,
         });
         this.#createdBackups.push({ sourceName: node.name, backup, missesLaterWrites });
@@ -399,7 +399,7 @@ export class ProjectBackups implements AsyncDisposable {
       if (await mayHaveKeysOrModuleData(standInServer))
         this.#createdBackups.push({
           sourceName: name,
-          backup: await backUpNode(monitor, topology, node, this.operation, {
+          backup: await backUpNode({ monitor, topology, operation: this.operation }, node, {
             temporaryServer: standInServer,
           }),
         });

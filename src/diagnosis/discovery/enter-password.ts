@@ -1,6 +1,5 @@
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -8,16 +7,16 @@ import { hasContainer, requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findPasswordRefusingSentinels } from '../../topologies/failover/find-sentinels';
 import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
+import type { Task, Work } from '../../topologies/nodes/task';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.
  * @throws Failure naming the first server that rejects it
  */
 export async function tryAndSaveLogin(
-  monitor: EngineMonitor,
+  { monitor, operation }: Work<EngineMonitor>,
   nodeIds: readonly string[],
   login: Login,
-  operation: OperationContext,
 ): Promise<void> {
   await monitor.connect();
   const nodes = nodeIds.map((id) => {
@@ -55,10 +54,8 @@ export async function tryAndSaveLogin(
  * @throws Failure if all reject it
  */
 export async function logInToTopology(
-  monitor: EngineMonitor,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task<EngineMonitor>,
   login: Login,
-  operation: OperationContext,
 ): Promise<TopologySnapshot> {
   const serverKeyOf = ({ container, port }: NodeSnapshot): string => `${container?.id}:${port}`;
   const triedKeys = new Set<string>();
@@ -79,7 +76,7 @@ export async function logInToTopology(
   if (!anchorNode || topology.origin !== 'discovered') return topology;
   for (let node = await findNextLocked(); node; node = await findNextLocked()) {
     triedKeys.add(serverKeyOf(node));
-    await tryAndSaveLogin(monitor, [node.id], login, operation).catch((error: unknown) => {
+    await tryAndSaveLogin({ monitor, operation }, [node.id], login).catch((error: unknown) => {
       if (!(error instanceof Failure && error.remedies.includes('enterPassword'))) throw error;
       rejections.push(error);
     });

@@ -51,12 +51,9 @@ export async function resolveInterruptedRecreation(
     );
     await waitUntilListed(monitor, node, oldContainer?.id ?? id);
     remarks.push(
-      ...(await startNodes(
-        monitor,
-        [node.id],
-        { ...operation, signal: NEVER_ABORTED },
-        { isPartOfRestart: true },
-      )),
+      ...(await startNodes({ monitor, operation: { ...operation, signal: NEVER_ABORTED } }, [node.id], {
+        isPartOfRestart: true,
+      })),
     );
     await waitUntilLoaded(monitor, node, oldContainer?.id ?? id);
   };

@@ -25,7 +25,7 @@ export async function renewCertificate(
   const { monitor, topology, operation } = context;
   const node = nodeOfStep(topology, step);
   const certificate = await issueNodeCertificate(context, node);
-  if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
+  if (step.how === 'restart') await restartNodes({ monitor, operation }, [node.id]);
   if (step.how === 'reload')
     await sendStepCommands(context, { ...step, kind: 'command', commands: [RELOAD_CERTIFICATES_COMMAND] });
   if (certificate && step.how !== 'atNextStart') await waitUntilCertificateServed(context, node, certificate);

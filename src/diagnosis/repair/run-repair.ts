@@ -172,15 +172,14 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
     case 'takeOver':
       return promoteReplica(context, step);
     case 'failOver':
-      await runFailover(monitor, topology.id, step.node.id, operation);
+      await runFailover({ monitor, operation }, topology.id, step.node.id);
       return;
     case 'endMoves': {
       const endMigration = step.how === 'finish' ? finishOpenSlotMoves : undoOpenSlotMoves;
       const { outcome, remarks: migrationRemarks } = await endMigration(
-        monitor,
+        { monitor, operation },
         migrations,
         topology.id,
-        operation,
       );
       remarks.push(...migrationRemarks);
       // A migration that was cancelled returns normally, but the repair must stop.
@@ -203,7 +202,7 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
       return;
     }
     case 'finishCreation':
-      return finishInterruptedCreation(monitor, topology.id, operation);
+      return finishInterruptedCreation({ monitor, operation }, topology.id);
     case 'endAddition':
       if (step.how === 'finish')
         remarks.push(...(await finishInterruptedAddition({ monitor, operation }, step.node.id)));
@@ -211,17 +210,17 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
       return;
     case 'rebuild': {
       const ids = startableNodes(topology).map(({ id }) => id);
-      for (const { what } of await startNodes(monitor, ids, operation)) remarks.push(what);
-      await confirmNodesStarted(monitor, ids, operation);
+      for (const { what } of await startNodes({ monitor, operation }, ids)) remarks.push(what);
+      await confirmNodesStarted({ monitor, operation }, ids);
       return;
     }
     case 'start': {
       const resumeRemarks =
         step.how === 'start'
           ? []
-          : await resumePausedSentinels(monitor, topology.id, operation, [step.node.id]);
+          : await resumePausedSentinels({ monitor, operation }, topology.id, [step.node.id]);
       const startOrUnpause = step.how === 'start' ? startNodes : unpauseNodes;
-      const startRemarks = await startOrUnpause(monitor, [step.node.id], operation);
+      const startRemarks = await startOrUnpause({ monitor, operation }, [step.node.id]);
       // Later steps change the roles that other remarks are about.
       remarks.push(
         ...[...resumeRemarks, ...startRemarks]
@@ -286,7 +285,7 @@ async function joinNetwork(context: RepairStepContext, step: JoinNetworkStep): P
     connectNetwork(engine, requireContainer(node).id, network, { address }, operation.signal);
   // The plan has protected the data of a node that could be queried.
   const reconnectRemarks = isPausedOrCutOff(node)
-    ? await reconnectNode(monitor, node, operation, connect)
+    ? await reconnectNode({ monitor, operation }, node, connect)
     : await connect();
   await monitor.relist();
   remarks.push(...(reconnectRemarks ?? []).map(({ what }) => what));
@@ -306,5 +305,5 @@ async function renewSentinelId(context: RepairStepContext, node: NodeSnapshot, p
   await writeContainerFiles(engine, containerId, posix.dirname(path), [editedFile], {
     signal: operation.signal,
   });
-  await restartNodes(monitor, [node.id], operation);
+  await restartNodes({ monitor, operation }, [node.id]);
 }

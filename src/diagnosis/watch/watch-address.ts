@@ -1,9 +1,9 @@
 import { findingToFailedCheck, type ReadinessCheck } from '../../core/model/checks';
 import { Failure, raceWithCancellation, throwIfCancelled } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeAnswer } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
+import type { Work } from '../../topologies/nodes/task';
 import type { AddressEntryWithLogins } from '../addresses/address-entry';
 import type { AddressSurvey } from '../addresses/address-survey';
 import type { Diagnosis } from '../findings/diagnose';
@@ -32,9 +32,8 @@ export class AccessInputNeeded extends Failure {
  * @throws AccessInputNeeded, Failure if none of the servers can be queried; Cancelled
  */
 export async function surveyServersByAddress(
-  monitor: AddressMonitor,
+  { monitor, operation }: Work<AddressMonitor>,
   access: AddressEntryWithLogins,
-  operation: OperationContext,
 ): Promise<AddressSurvey> {
   const survey = await monitor.createAddressSurvey(access);
   operation.step(text('Checking {0}', survey.name));

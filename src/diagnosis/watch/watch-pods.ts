@@ -11,6 +11,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import type { Work } from '../../topologies/nodes/task';
 import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
 import type { TopologyHealthSummary } from '../findings/diagnose-all';
@@ -32,9 +33,8 @@ export type PodQuery = {
  * @throws Failure if the pods cannot be listed; Cancelled
  */
 export async function findPods(
-  monitor: AddressMonitor,
+  { monitor, operation: { signal, step } }: Work<AddressMonitor>,
   query: PodQuery,
-  { signal, step }: OperationContext,
 ): Promise<PodSurvey> {
   const target = await resolveKubeTarget(query);
   const survey = await monitor.createPodSurvey({
@@ -97,7 +97,7 @@ export class PodTopologies {
     work: (podTopologies: PodTopologies) => Promise<T>,
   ): Promise<T> {
     const monitor = new AddressMonitor({ log: app.log });
-    const podTopologies = new PodTopologies(app, monitor, await findPods(monitor, query, operation));
+    const podTopologies = new PodTopologies(app, monitor, await findPods({ monitor, operation }, query));
     try {
       if (monitor.store.topologies.length === 0) throw noPodServersFailure(podTopologies.survey);
       return await work(podTopologies);

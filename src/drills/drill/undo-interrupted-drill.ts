@@ -108,11 +108,11 @@ async function restoreNode(
   const { monitor, operation } = work;
   const endDrillFault = () => endFault(work, drill);
   if (isPausedOrCutOff(node) && !isPaused(node))
-    return reconnectNode(monitor, node, operation, endDrillFault);
+    return reconnectNode({ monitor, operation }, node, endDrillFault);
   const unsavedNodeIds = drill.persistence === 'none' ? [node.id] : [];
   const remarks = isPaused(node)
-    ? await unpauseNodes(monitor, [node.id], operation)
-    : await startNodes(monitor, isRunningOrPaused(node) ? [] : [node.id], operation, {
+    ? await unpauseNodes({ monitor, operation }, [node.id])
+    : await startNodes({ monitor, operation }, isRunningOrPaused(node) ? [] : [node.id], {
         isPartOfRestart: true,
         unsavedNodeIds,
       });

@@ -60,7 +60,7 @@ export function createVictimControl(
     hasStopped: listedNode?.container?.state === 'exited',
     kill: async () => killContainer(await monitor.connect(), container, 'SIGKILL'),
     async restart() {
-      const restartRemarks = await restartNodes(monitor, [id], operation, { isDrillFault: true });
+      const restartRemarks = await restartNodes({ monitor, operation }, [id], { isDrillFault: true });
       remarks.push(...restartRemarks.map(({ what }) => what));
     },
     async start() {
@@ -80,7 +80,9 @@ export function createVictimControl(
         start,
         options,
       );
-      const confirmationRemarks = await confirmNodesStarted(monitor, [id], uncancelableOperation);
+      const confirmationRemarks = await confirmNodesStarted({ monitor, operation: uncancelableOperation }, [
+        id,
+      ]);
       remarks.push(...[...startRemarks, ...confirmationRemarks].map(({ what }) => what));
     },
     async pause() {

@@ -68,7 +68,7 @@ export async function startExercise(
   } as const;
   packExerciseNoteOrThrow(startRecord);
   await assertEngineSupportsExercise(engine, plan);
-  const { id } = await createTopology(monitor, spec, createSecrets(spec), operation, {
+  const { id } = await createTopology({ monitor, operation }, spec, createSecrets(spec), {
     leavesNodesUnconnected: plan.kind === 'wiring',
     // Before the containers exist, so that no window sees them as a broken topology.
     async beforeLaunch(id) {
@@ -98,8 +98,8 @@ export async function startExercise(
  * earlier error.
  */
 export const discardExercise = (app: Application, id: string, name: string): Promise<void> =>
-  removeTopology(app.monitor, id, { signal: NEVER_ABORTED, step: () => {} }).catch((error: unknown) =>
-    app.notify(text('{0} could not be removed: {1}', name, errorMessage(error))),
+  removeTopology({ monitor: app.monitor, operation: { signal: NEVER_ABORTED, step: () => {} } }, id).catch(
+    (error: unknown) => app.notify(text('{0} could not be removed: {1}', name, errorMessage(error))),
   );
 
 async function prepareExercise(

@@ -1,4 +1,3 @@
-import type { OperationContext } from '../../core/model/operation-context';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
@@ -6,7 +5,7 @@ import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
 import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
-import type { Task } from '../../topologies/nodes/task';
+import type { Task, Work } from '../../topologies/nodes/task';
 import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
 import { joinCommandLine } from '../console/command-line';
@@ -26,10 +25,9 @@ const actionKeyOf = (action: ExerciseStepAction): string =>
  * @throws LossNotAcceptedFailure if a node would discard keys of its own; Failure, Cancelled
  */
 export async function performBuiltInStep(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   topologyId: string,
   step: BuiltInExerciseStepId,
-  operation: OperationContext,
 ): Promise<void> {
   const performedActionKeys = new Set<string>();
   await waitUntil(
@@ -85,7 +83,7 @@ async function performActions(
     addTranscriptEntry('', `docker ${verb} ${container?.name ?? name}`);
   const nodesToStart = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
   const ids = nodesToStart.map(({ id }) => id);
-  if (ids.length > 0) await startNodes(monitor, ids, operation);
+  if (ids.length > 0) await startNodes({ monitor, operation }, ids);
   for (const node of nodesToStart) addDockerTranscriptEntry('start', node);
   for (const action of actions) {
     if (action.kind !== 'command') continue;
@@ -96,7 +94,7 @@ async function performActions(
     try {
       // SHUTDOWN has no reply that would tell success from a broken connection.
       if (command[0] === 'SHUTDOWN') {
-        await stopNodes(monitor, [node.id], operation);
+        await stopNodes({ monitor, operation }, [node.id]);
         addDockerTranscriptEntry('stop', node);
       } else {
         const connection = await monitor.connectionTo(node.id);

@@ -3,10 +3,9 @@ import { writeAppliedSpecRecord } from '../../core/docker/records/applied-record
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { warnOnError } from '../../core/model/failure';
 import type { UnfinishedChange } from '../../core/model/observed/unfinished-change';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
+import type { Work } from '../nodes/task';
 import type { ApplyPlan } from './apply-plan';
 
 /** Keeps on the engine how far a change has got, so that another process can finish it. Methods throw Failure. */
@@ -14,9 +13,8 @@ export class ApplyProgressRecorder {
   #unfinishedChange: UnfinishedChange;
 
   constructor(
-    private readonly monitor: ServerAndContainerAccess,
+    private readonly work: Work,
     private readonly plan: ApplyPlan,
-    private readonly operation: OperationContext,
   ) {
     const earlierChange = plan.topology.unfinishedChange;
     const directives = plan.steps.flatMap((step) => {
@@ -47,7 +45,7 @@ export class ApplyProgressRecorder {
   async removeOrphanedVolumes(): Promise<void> {
     const { leaving } = this.#unfinishedChange;
     if (leaving.length === 0) return;
-    const engine = await this.monitor.connect();
+    const engine = await this.work.monitor.connect();
     const usedVolumes = (await listTopologyContainers(engine)).map(({ facts }) => facts.volumeName);
     for (const { name, labels } of await listTopologyVolumes(engine)) {
       if (
@@ -56,7 +54,7 @@ export class ApplyProgressRecorder {
         usedVolumes.includes(name)
       )
         continue;
-      await this.operation.assertLockHeld?.();
+      await this.work.operation.assertLockHeld?.();
       await removeVolume(engine, name);
     }
   }
@@ -69,7 +67,7 @@ export class ApplyProgressRecorder {
   /** Keeps a repair from going on with a change that has failed or was canceled. Never rejects. */
   markAbandoned(): Promise<void> {
     return this.recordProgress({ request: undefined }).catch(
-      warnOnError(this.monitor.log, 'recording the end of a change'),
+      warnOnError(this.work.monitor.log, 'recording the end of a change'),
     );
   }
 
@@ -82,7 +80,8 @@ export class ApplyProgressRecorder {
   }
 
   async #write(update: (spec: Spec) => Spec, unfinished: UnfinishedChange | undefined): Promise<void> {
-    const { monitor, plan, operation } = this;
+    const { monitor, operation } = this.work;
+    const { plan } = this;
     const topology = await monitor.query(plan.topology.id, { retry: true });
     const spec = update(topology.spec ?? plan.goal.current);
     const nodes = topology.nodes.map(({ name }) => name);

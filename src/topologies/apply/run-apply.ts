@@ -76,7 +76,7 @@ export async function runApply(
 ): Promise<{ remarks: Text[]; backup: string | undefined }> {
   assertLossAccepted(operation, plan.losses, plan.lossAvoidanceAdvice ?? MEMORY_LOSS_ADVICE);
   throwIfCancelled(operation.signal);
-  const progressRecorder = new ApplyProgressRecorder(options.monitor, plan, operation);
+  const progressRecorder = new ApplyProgressRecorder({ monitor: options.monitor, operation }, plan);
   const run: ApplyRun = { ...options, plan, progressRecorder, operation };
   const remarks: Text[] = [];
   await progressRecorder.recordProgress(options.resumeInfo);
@@ -119,7 +119,7 @@ async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<rea
       return [];
     case 'finishMigration':
       return withMigrationProgress(run, () =>
-        finishOpenSlotMoves(monitor, migrations, id, operation, blockBudgetMs),
+        finishOpenSlotMoves({ monitor, operation }, migrations, id, blockBudgetMs),
       );
     case 'restart': {
       await progressRecorder.recordProgress({ restarting: true, image: step.change.image });
@@ -150,7 +150,7 @@ async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<rea
     }
     case 'announce':
       await operation.assertLockHeld?.();
-      await setAnnouncedEndpoints(monitor, id, step.clients, operation);
+      await setAnnouncedEndpoints({ monitor, operation }, id, step.clients);
       return [];
     case 'resize':
       return resize(run);

@@ -90,7 +90,11 @@ const restoreInto = (
     async (context) => {
       assertBackupCanReplaceData(backup, await app.monitor.query(topology.id));
       const keepsSafetyBackup = !isNewTopology && isPermanentTopology(app, topology.id);
-      return restoreBackup(app.monitor, backup, topology.id, { ...context, keepsSafetyBackup });
+      return restoreBackup(
+        { monitor: app.monitor, operation: { ...context, keepsSafetyBackup } },
+        backup,
+        topology.id,
+      );
     },
   );
 
@@ -173,10 +177,17 @@ export async function importIntoTopology(
     async (context) =>
       (seed?.mayRecreateTopology &&
         (await tryLoadSeedDirectly({ monitor: app.monitor, operation: context }, data, topology.id))) ||
-      importData(app.monitor, data, topology.id, {
-        ...context,
-        keepsSafetyBackup: !seed && isPermanentTopology(app, topology.id),
-      }),
+      importData(
+        {
+          monitor: app.monitor,
+          operation: {
+            ...context,
+            keepsSafetyBackup: !seed && isPermanentTopology(app, topology.id),
+          },
+        },
+        data,
+        topology.id,
+      ),
   );
   const names = joinNames(data.sources);
   const keys = formatCount(importOutcome.keys);

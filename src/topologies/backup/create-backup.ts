@@ -29,15 +29,10 @@ import {
   summarizeUnreplicatedWrites,
   type UnreplicatedWrites,
 } from '../../core/model/losses/unreplicated-writes';
-import type { OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type {
-  RedisServerAccess,
-  ServerAndContainerAccess,
-  TopologyReader,
-} from '../../core/monitor/monitor-interfaces';
+import type { RedisServerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { backupFilesLabels, backupRecordLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
@@ -57,7 +52,7 @@ import {
 import { intendedSpec } from '../export/current-spec';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Work } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
@@ -134,10 +129,8 @@ export async function createBackup(
  * @throws Failure, Cancelled
  */
 export async function backUpNode(
-  monitor: ServerAndContainerAccess,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   node: NodeSnapshot,
-  operation: OperationContext,
   {
     temporaryServer,
     areWritesPaused,

@@ -11,10 +11,10 @@ import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { backupFilesLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
 import { sum } from '../nodes/keyspace';
+import type { Work } from '../nodes/task';
 import {
   APPEND_ONLY_FILE,
   backupShardPath,
@@ -29,7 +29,7 @@ import { measureDataFile, readDataChunks } from './data-file';
 import { findDataMasters, oldestOrNewestMasterImage } from './data-masters';
 import type { ImportData, ImportSource } from './data-sources';
 import { createCopyProgressReporter } from './restore/progress';
-import { type RestoreContext, type RestoreOutcome, restoreBackup } from './restore-backup';
+import { type RestoreOutcome, type RestoreRequest, restoreBackup } from './restore-backup';
 
 /**
  * Replaces the data of a topology by that of files. They are copied into a volume and restored like a backup. If this
@@ -37,13 +37,12 @@ import { type RestoreContext, type RestoreOutcome, restoreBackup } from './resto
  * @throws what {@link restoreBackup} throws
  */
 export async function importData(
-  monitor: ServerAndContainerAccess,
+  request: RestoreRequest,
   data: ImportData,
   topologyId: string,
-  operation: RestoreContext,
 ): Promise<RestoreOutcome> {
-  const restored = await withFilesUploadedToVolume(monitor, data, topologyId, operation, (upload) =>
-    restoreBackup(monitor, upload, topologyId, operation),
+  const restored = await withFilesUploadedToVolume(request, data, topologyId, (upload) =>
+    restoreBackup(request, upload, topologyId),
   );
   return data.remarks.length === 0
     ? restored
@@ -55,10 +54,9 @@ export async function importData(
  * @throws what `action` throws; Failure, Cancelled
  */
 export async function withFilesUploadedToVolume<T>(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   { sources, areShardsGuessed }: ImportData,
   topologyId: string,
-  operation: OperationContext,
   action: (upload: SnapshotFiles) => Promise<T>,
 ): Promise<T> {
   const engine = await monitor.connect();

@@ -14,7 +14,7 @@ import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { TRAFFIC_SENDER_ID_KEY } from '../../core/model/sample-traffic';
 import { type Text, text } from '../../core/model/text';
 import { withMinimumNodeCounts } from '../../core/model/validate-spec';
-import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
+import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { hasKeysFunctionsOrIndexes } from '../compare-data/non-key-data';
 import { withFreePortRanges } from '../create/choose-ports';
 import { createTopology } from '../create/create-topology';
@@ -49,9 +49,13 @@ export interface RestoreOutcome {
   readonly safetyBackup?: string;
 }
 
-export interface RestoreContext extends OperationContext {
+interface RestoreContext extends OperationContext {
   /** Keeps the backup of the previous data also after a complete restore. A new topology has no data worth keeping. */
   readonly keepsSafetyBackup?: boolean;
+}
+
+export interface RestoreRequest extends Work {
+  readonly operation: RestoreContext;
 }
 
 /**
@@ -63,10 +67,9 @@ export interface RestoreContext extends OperationContext {
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
 export function restoreBackup(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: RestoreRequest,
   backup: SnapshotFiles,
   topologyId: string,
-  operation: RestoreContext,
   minSnapshotLoadBytes = MIN_SNAPSHOT_LOAD_BYTES,
 ): Promise<RestoreOutcome> {
   return withCheckedPlan(
@@ -109,10 +112,9 @@ export function restoreBackup(
 
 /** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export function assertBackupRestorable(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   backup: SnapshotFiles,
   topologyId: string,
-  operation: OperationContext,
 ): Promise<void> {
   return withCheckedPlan({ monitor, operation }, backup, topologyId, async () => {});
 }
@@ -193,7 +195,7 @@ export async function createTopologyFromBackup(
   { monitor, operation }: Work<NodeProvisioner>,
   backup: Backup,
   name: string,
-  restore = (id: string) => restoreBackup(monitor, backup, id, operation),
+  restore = (id: string) => restoreBackup({ monitor, operation }, backup, id),
 ): Promise<{ id: string; restored: RestoreOutcome }> {
   if (!backup.spec)
     throw new Failure(
@@ -205,7 +207,7 @@ export async function createTopologyFromBackup(
   const engine = await monitor.connect();
   const spec = await withFreePortRanges(engine, { ...withMinimumNodeCounts(backup.spec), name });
   const secrets = spec.auth === 'password' ? { password: generatePassword() } : {};
-  const { id } = await createTopology(monitor, spec, secrets, operation);
+  const { id } = await createTopology({ monitor, operation }, spec, secrets);
   try {
     return { id, restored: await restore(id) };
   } catch (error) {

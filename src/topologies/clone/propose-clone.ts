@@ -148,7 +148,7 @@ async function copyData(
       target,
       { ...operationOptions, effects: dataLoadEffects(target) },
       operation,
-      (context) => restoreBackup(monitor, backup, target.id, context),
+      (context) => restoreBackup({ monitor, operation: context }, backup, target.id),
     );
   } finally {
     await tryDeleteBackup(monitor, engine, backup);

@@ -7,6 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
+import type { Work } from '../nodes/task';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { createKeyComparer, type KeyComparer, type KeyComparisonVerdict } from './compare-keys';
 import { readFunctionLibraryCode } from './non-key-data';
@@ -42,10 +43,9 @@ const CLOCK_SKEW_TOLERANCE_MS = 5000;
  * @throws Failure, Cancelled, and connection errors
  */
 export async function compareReplicaWithMaster(
-  monitor: RedisServerAccess,
+  { monitor, operation }: Work<RedisServerAccess>,
   masterNode: NodeIdAndName,
   replicaNode: NodeIdAndName,
-  operation: OperationContext,
 ): Promise<ReplicaComparison> {
   using masterConnection = openDedicatedConnection(monitor, masterNode);
   using replicaConnection = openDedicatedConnection(monitor, replicaNode);

@@ -37,6 +37,6 @@ export function announceEndpoints(
     },
   };
   return runOperation(app, topology, operationOptions, operation, (context) =>
-    setAnnouncedEndpoints(app.monitor, topology.id, location, context),
+    setAnnouncedEndpoints({ monitor: app.monitor, operation: context }, topology.id, location),
   );
 }

@@ -33,6 +33,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { buildTopologyLabels, type TopologyLabels } from '../../core/stored/labels';
 import { createRestoreLoaderUser } from '../lockout/lockout';
 import type { NodeHandle } from '../nodes/node-handle';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { removeTopologyResources } from '../removal/remove-topology';
 import {
@@ -96,16 +97,15 @@ export interface CreationOptions extends Pick<NodeLaunchOptions, 'file' | 'tempo
  * @throws Failure with the step, the node and the cause; Cancelled
  */
 export async function createTopology(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   spec: Spec,
   secrets: TopologySecrets,
-  operation: OperationContext,
   options: CreationOptions = {},
 ): Promise<{ id: string }> {
   let chosenSpec = options.leavesNodesUnconnected ? spec : await withHostClientsIfNeeded(monitor, spec);
   for (let hasStartedOver = false; ;) {
     try {
-      return await attemptCreation(monitor, chosenSpec, secrets, operation, options);
+      return await attemptCreation({ monitor, operation }, chosenSpec, secrets, options);
     } catch (error) {
       if (error instanceof ContainersUnreachable) chosenSpec = error.specForHostClients;
       else if (error instanceof CreationRestartNeededFailure && !hasStartedOver) hasStartedOver = true;
@@ -116,10 +116,9 @@ export async function createTopology(
 }
 
 async function attemptCreation(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   requestedSpec: Spec,
   requestedSecrets: TopologySecrets,
-  operation: OperationContext,
   {
     id = randomUUID(),
     machines,

@@ -49,7 +49,7 @@ export async function setUpTopology(
 ): Promise<string> {
   const { monitor, activity } = app;
   const startedAt = monitor.now();
-  const { id } = await createTopology(monitor, spec, createSecrets(spec, password), operation, {
+  const { id } = await createTopology({ monitor, operation }, spec, createSecrets(spec, password), {
     machines,
     ...creationOptions,
   });
@@ -79,7 +79,7 @@ export async function tearDownTopology(
     const options = { progressTitle: text('Removing {0}', topology.name), effects: { removesAll: true } };
     const onRemark = (what: Text): void => void remarks.push(what);
     await runOperation(app, topology, options, { ...operation, onRemark }, (innerOperation) =>
-      removeTopology(app.monitor, topology.id, innerOperation),
+      removeTopology({ monitor: app.monitor, operation: innerOperation }, topology.id),
     );
   } catch (error) {
     for (const what of remarks) (operation.onRemark ?? app.notify)(what);

@@ -14,6 +14,7 @@ import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor
 import { hasLocalBridgeInterface, type ServerTarget } from '../../core/redis/dial';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
+import type { Work } from '../nodes/task';
 import { serverRepliesAt, whyAddressIsUnverified } from './published-port';
 
 /** How long the first port may take. Lima checks for new ports every three seconds. */
@@ -35,9 +36,8 @@ interface PublishedPortProbe {
  * @throws Failure if only some ports of a topology of ours answer; Cancelled
  */
 export async function waitForPublishedPorts(
-  monitor: RedisServerAccess & EngineAccess,
+  { monitor, operation: { signal, step } }: Work<RedisServerAccess & EngineAccess>,
   topologyId: string,
-  { signal, step }: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   const nodes = monitor.store.get(topologyId)?.nodes ?? [];
@@ -85,7 +85,7 @@ export async function waitForPublishedPortsOrNotify(
   operation: OperationContext,
 ): Promise<void> {
   try {
-    await waitForPublishedPorts(app.monitor, topologyId, operation);
+    await waitForPublishedPorts({ monitor: app.monitor, operation }, topologyId);
   } catch (error) {
     if (error instanceof Cancelled) return;
     if (!(error instanceof Failure)) throw error;

@@ -122,7 +122,7 @@ async function backUpAndDescribe(
 ): Promise<Text> {
   const { monitor, topology, operation } = task;
   try {
-    const { name } = await backUpNode(monitor, topology, node, operation, { areWritesPaused: isPaused });
+    const { name } = await backUpNode({ monitor, topology, operation }, node, { areWritesPaused: isPaused });
     return text('The previous data of {0} is in the backup “{1}”.', node.name, name);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

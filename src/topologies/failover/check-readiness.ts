@@ -250,7 +250,7 @@ async function describeRejectedWriteLoss(
   master: FailoverNode,
   successor: FailoverNode,
 ): Promise<Text[]> {
-  const comparison = await compareReplicaWithMaster(task.monitor, master.ref, successor.ref, task.operation);
+  const comparison = await compareReplicaWithMaster(task, master.ref, successor.ref);
   return comparison.kind === 'different'
     ? [
         text(

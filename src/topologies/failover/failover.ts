@@ -39,7 +39,7 @@ export async function failOver(
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
   return runLoggedFailover(app, topology, plan.to, 'planned', operation, (innerOperation) =>
-    runFailover(app.monitor, topology.id, plan.to.id, innerOperation, plan, options),
+    runFailover({ monitor: app.monitor, operation: innerOperation }, topology.id, plan.to.id, plan, options),
   );
 }
 

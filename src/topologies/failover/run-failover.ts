@@ -7,15 +7,14 @@ import {
   withNothingChanged,
 } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { slotOwningMasters } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { waitForNodesToLoad } from '../nodes/await-loading';
 import { createFailoverNodeResolver } from '../nodes/node-handle';
 import { rethrowAsFailure, retryableFailure } from '../nodes/server-errors';
 import { shardOfNode } from '../nodes/shard-roles';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { writePauseStrategyFor } from '../write-pause/pause-writes';
 import { checkFailoverReadiness, readEvictionsAndRemarks } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
@@ -44,10 +43,9 @@ import { waitUntilElectable } from './until-electable';
  * that did not respond as expected; Cancelled
  */
 export async function runFailover(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   topologyId: string,
   nodeId: string | undefined,
-  operation: OperationContext,
   confirmedPlan?: RoleSwitchPlan,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {

@@ -18,6 +18,7 @@ import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { BACKUP_MOUNT_DIR, backupVolumeName } from '../backup/backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from '../backup/backup-volume';
 import { findHelperImage } from '../backup/export-backup';
+import type { Work } from '../nodes/task';
 import { findReplacedMasters, type ReplacedMaster } from './replaced-masters';
 
 export interface LostWritesReport {
@@ -130,7 +131,9 @@ export async function listLostWrites(
   const backup = findBackupOfLostData(entry, monitor.store.backups);
   const divergenceOffset = loss?.kind === 'discarded' ? loss.listedAfter : undefined;
   const savedWrites =
-    backup && divergenceOffset !== undefined ? await readWriteList(monitor, backup, operation) : undefined;
+    backup && divergenceOffset !== undefined
+      ? await readWriteList({ monitor, operation }, backup)
+      : undefined;
   const writes = savedWrites?.filter(({ offset }) => offset > (divergenceOffset ?? 0));
   return {
     node: nodeNameFromId(nodes[0] ?? ''),
@@ -156,9 +159,8 @@ function explainMissingWriteList({ lostData: loss }: ActivityEntry, backup: Back
 }
 
 async function readWriteList(
-  monitor: Application['monitor'],
+  { monitor, operation }: Work<Application['monitor']>,
   backup: Backup,
-  operation: OperationContext,
 ): Promise<ReplicatedWrite[]> {
   const { signal } = operation;
   operation.step(text('Reading the backup {0}', backup.name));

@@ -1,13 +1,11 @@
 import { readContainerFile } from '../../core/docker/files/files';
 import { Cancelled, warnOnError } from '../../core/model/failure';
 import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
-import type { OperationContext } from '../../core/model/operation-context';
 import { keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { keyCountOf, requireContainer } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import {
   containsAllDataOf,
   haveSameContents,
@@ -16,6 +14,7 @@ import {
 } from '../compare-data/compare-contents';
 import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
 import { isExpectedError } from '../nodes/server-errors';
+import type { Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import type { TemporaryServer } from '../servers/temporary-server';
 import { aofContainsTailOf } from './file-contents';
@@ -39,8 +38,7 @@ export class NodeContentReader {
   #hasUrgentCompareTimedOut = false;
 
   constructor(
-    private readonly monitor: ServerAndContainerAccess,
-    private readonly operation: OperationContext,
+    private readonly work: Work,
     private readonly getInspection: (
       node: NodeSnapshot,
     ) => Promise<NodeDataInspection & { readonly isEmpty: boolean }>,
@@ -54,8 +52,8 @@ export class NodeContentReader {
   async loadIntoTemporaryServer(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
     const { startup, files } = await this.getInspection(node);
     if (isPaused(node) && files?.kind !== 'aof') return undefined;
-    const engine = await this.monitor.connect();
-    const { step, signal } = this.operation;
+    const engine = await this.work.monitor.connect();
+    const { step, signal } = this.work.operation;
     const load = files && (() => startTemporaryServerWithNodeData(engine, node, startup, files, signal));
     const stepText = text('Reading the data of {0}', node.name);
     return load && waitWithProgress(step, stepText, () => getOrCreate(this.#temporaryServers, node.id, load));
@@ -101,7 +99,7 @@ export class NodeContentReader {
           (await this.#isTooLargeForUrgentCompare(other)))
       )
         return undefined;
-      this.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
+      this.work.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
       return this.#withServer(node, (a) =>
         this.#withServer(other, (b) => this.#compareServers(aspect, a, b, isUrgent)),
       );
@@ -114,7 +112,7 @@ export class NodeContentReader {
     otherServer: ConnectedServer | undefined,
     isUrgent: boolean,
   ): Promise<DataComparisonResult | undefined> {
-    const cancelSignal = this.operation.signal;
+    const cancelSignal = this.work.operation.signal;
     const signal = isUrgent
       ? AbortSignal.any([cancelSignal, AbortSignal.timeout(URGENT_COMPARE_TIMEOUT_MS)])
       : cancelSignal;
@@ -135,17 +133,19 @@ export class NodeContentReader {
   }
 
   async #withFallback<T>(fallback: T, failureMessage: string, read: () => Promise<T>): Promise<T> {
-    return (await read().catch(warnOnError(this.monitor.log, failureMessage, isExpectedError))) ?? fallback;
+    return (
+      (await read().catch(warnOnError(this.work.monitor.log, failureMessage, isExpectedError))) ?? fallback
+    );
   }
 
   async #readAofCommands(node: NodeSnapshot): Promise<string> {
     const path = (await this.getInspection(node)).files?.parts.at(-1)?.path;
     const file = path
       ? await readContainerFile(
-          await this.monitor.connect(),
+          await this.work.monitor.connect(),
           requireContainer(node).id,
           path,
-          this.operation.signal,
+          this.work.operation.signal,
         )
       : undefined;
     return file?.toString('latin1') ?? '';
@@ -155,7 +155,7 @@ export class NodeContentReader {
     node: NodeSnapshot,
     compare: (server: ConnectedServer | undefined) => Promise<DataComparisonResult | undefined>,
   ): Promise<DataComparisonResult | undefined> {
-    if (canReply(node)) return withReadableConnection(this.monitor, node, compare);
+    if (canReply(node)) return withReadableConnection(this.work.monitor, node, compare);
     if ((await this.getInspection(node)).isEmpty) return compare(undefined);
     const server = await this.loadIntoTemporaryServer(node);
     return server !== undefined && compare(server);

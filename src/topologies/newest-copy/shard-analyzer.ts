@@ -99,7 +99,7 @@ export class ShardAnalyzer {
     readonly shard: ShardNodes,
     readonly operation: OperationContext,
   ) {
-    this.contents = new NodeContentReader(monitor, operation, async (node) => ({
+    this.contents = new NodeContentReader({ monitor, operation }, async (node) => ({
       ...(await this.#inspect(node)),
       isEmpty: this.#members.has(node.id) && !mayHaveData(this.memberById(node.id)),
     }));

@@ -9,6 +9,7 @@ import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import type { OperationOptions, OperationOutcome } from '../operations/operation-run';
 import { prepareEndOfPartition } from '../partition/restarted-masters';
@@ -43,9 +44,8 @@ interface NodeAction {
   /** The capability that every chosen node must have. */
   readonly capability: ContainerCapability;
   readonly run: (
-    monitor: EngineMonitor,
+    work: Work<EngineMonitor>,
     nodeIds: string[],
-    operation: OperationContext,
     options: StopNodesOptions,
   ) => Promise<readonly Remark[]>;
   readonly confirm: NodeStateCheck;
@@ -64,7 +64,7 @@ export const NODE_ACTIONS = {
    */
   start: {
     capability: 'startable',
-    run: (monitor, nodeIds, operation) => startNodes(monitor, nodeIds, operation),
+    run: (work, nodeIds) => startNodes(work, nodeIds),
     confirm: confirmNodesStarted,
     describeProgress: (subject) => text('Starting {0}', subject),
     done: (subject) => text('Started {0}', subject),
@@ -98,10 +98,10 @@ export const NODE_ACTIONS = {
    */
   pause: {
     capability: 'pausable',
-    run: (monitor, nodeIds, operation) =>
-      pauseNodes(monitor, nodeIds, operation, {
+    run: (work, nodeIds) =>
+      pauseNodes(work, nodeIds, {
         // In manual mode, the user is meant to see what a master does when it wakes up.
-        idsWithoutWritePause: nodeIds.filter((id) => monitor.store.findNode(id)?.topology.manual),
+        idsWithoutWritePause: nodeIds.filter((id) => work.monitor.store.findNode(id)?.topology.manual),
       }),
     confirm: confirmNodesPaused,
     describeProgress: (subject) => text('Pausing {0}', subject),
@@ -184,12 +184,12 @@ export async function runNodeAction(
 
   let remarks: readonly Remark[];
   try {
-    const addToTranscripts = await app.features.beginExerciseAction(app.monitor, name, selectedNodes);
-    remarks = await runInTopologies(app, topologyOperations, operation, async (context) => [
-      ...(await run(app.monitor, nodeIds, context, options)),
-      ...(await confirm(app.monitor, nodeIds, context)),
-    ]);
-    addToTranscripts();
+    const onActionSucceeded = await app.features.beginExerciseAction(app.monitor, name, selectedNodes);
+    remarks = await runInTopologies(app, topologyOperations, operation, async (context) => {
+      const work = { monitor: app.monitor, operation: context };
+      return [...(await run(work, nodeIds, options)), ...(await confirm(work, nodeIds))];
+    });
+    onActionSucceeded();
   } catch (error) {
     throw addChangesToFailure(error, messagesOf(remarksBefore));
   }

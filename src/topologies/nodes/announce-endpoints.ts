@@ -1,13 +1,13 @@
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { announcedClientLocation, type ClientLocation } from '../../core/model/connection-info';
 import { Failure, warnOnError } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { createNodeHandles, type NodeHandle } from './node-handle';
+import type { Work } from './task';
 import { ConditionNotMet, waitUntil } from './wait';
 
 /** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. */
@@ -24,10 +24,9 @@ const GOSSIP_TIMEOUT_MS = 30_000;
  * @throws Failure naming the node that rejected the setting or did not learn of it; Cancelled
  */
 export async function setAnnouncedEndpoints(
-  monitor: RedisServerAccess,
+  { monitor, operation }: Work<RedisServerAccess>,
   topologyId: string,
   location: ClientLocation,
-  operation: OperationContext,
 ): Promise<string[]> {
   const topology = await monitor.query(topologyId);
   assertCanAnnounce(topology, location);

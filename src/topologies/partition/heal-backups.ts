@@ -128,7 +128,7 @@ export class PartitionHealBackups {
         this.#identicalNodeIds.push(node.id);
         return;
       }
-      const backup = await backUpNode(monitor, topology, node, operation, {
+      const backup = await backUpNode({ monitor, topology, operation }, node, {
         areWritesPaused: true,
         unreplicatedWrites,
       });

@@ -131,7 +131,9 @@ export async function startStoppedNodes(
   const { monitor, topology, operation } = task;
   const ids = startableNodes(topology).map(({ id }) => id);
   const start = (acceptLoss: boolean): Promise<readonly Remark[]> =>
-    startNodes(monitor, ids, { ...operation, acceptLoss }, { afterPartition: { backedUp: backedUpNodeIds } });
+    startNodes({ monitor, operation: { ...operation, acceptLoss } }, ids, {
+      afterPartition: { backedUp: backedUpNodeIds },
+    });
   const remarks: Remark[] = [];
   if (ids.length > 0) {
     // A start that may lose data makes no backups at all, whereas a heal gives up only those that fail.
@@ -139,10 +141,10 @@ export async function startStoppedNodes(
       if (error instanceof LossNotAcceptedFailure && operation.acceptLoss) return start(true);
       throw error;
     });
-    remarks.push(...startRemarks, ...(await confirmNodesStarted(monitor, ids, operation)));
+    remarks.push(...startRemarks, ...(await confirmNodesStarted({ monitor, operation }, ids)));
   }
   if ((await readSentinelPauses(await monitor.connect(), topology)).length > 0)
-    remarks.push(...(await resumePausedSentinels(monitor, topology.id, operation)));
+    remarks.push(...(await resumePausedSentinels({ monitor, operation }, topology.id)));
   if (ids.length === 0)
     remarks.push(...(await releaseHolds(task, topology.id, { waitMs: NODE_RETURN_TIMEOUT_MS })));
   return remarks.map(({ what }) => what);

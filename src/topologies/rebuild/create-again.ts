@@ -69,7 +69,7 @@ export async function restartInterruptedCreation(
   const origin = { id, file: file || topology.file, loadData };
   await assertPortsFree?.();
   const specWithFreePorts = await withFreePortRanges(engine, spec);
-  await createTopology(monitor, specWithFreePorts, secrets, operation, origin);
+  await createTopology({ monitor, operation }, specWithFreePorts, secrets, origin);
   if (formatPorts(specWithFreePorts) !== formatPorts(spec))
     (operation.onRemark ?? operation.step)(
       text(

@@ -12,7 +12,6 @@ import { isWorkLeaseOf } from '../../core/locks/work-lease';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
 import { isRunningOrPaused } from '../../core/model/node-presence';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
@@ -21,7 +20,7 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { LABEL } from '../../core/stored/labels';
 import { readNodeVolume } from '../../core/stored/node-volumes';
 import { removeAndWaitForPortRelease } from '../create/choose-ports';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { removeTopologyResources } from '../removal/remove-topology';
 import { ensureImage } from '../servers/inspect-image';
 import { listTopologyImages } from './choose-image';
@@ -104,9 +103,8 @@ export async function assertCreationNotRunning(
  * @throws Failure, Cancelled
  */
 export async function removeUnusedNetwork(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation: { signal, step } }: Work,
   name: string,
-  { signal, step }: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   const network = (await listTopologyNetworks(engine, signal)).find((one) => one.name === name);

@@ -8,11 +8,10 @@ import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../co
 import { revokeWorkLeases } from '../../core/locks/work-lease';
 import { causeOptionsOf, Failure } from '../../core/model/failure';
 import { swarmMachinesOf } from '../../core/model/machines';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
+import type { Work } from '../nodes/task';
 import { forEachLimit, settleAll } from '../nodes/wait';
 
 /** The topology was removed, except for its parts on machines of a Swarm that do not respond. */
@@ -35,11 +34,7 @@ export class PartialRemovalFailure extends Failure {
  * after a failure, running it again continues where it stopped.
  * @throws PartialRemovalFailure, Failure
  */
-export async function removeTopology(
-  monitor: ServerAndContainerAccess,
-  topologyId: string,
-  operation: OperationContext,
-): Promise<void> {
+export async function removeTopology({ monitor, operation }: Work, topologyId: string): Promise<void> {
   const engine = await monitor.connect();
   const topology = monitor.store.get(topologyId);
   if (topology) assertRemovable(topology);

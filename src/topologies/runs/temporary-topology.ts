@@ -229,7 +229,7 @@ async function withRunLease<T>(
   try {
     const preparationResult = await preparation;
     const programAccess = await prepareProgramConnectionSettings(app.monitor, id, certificateDir);
-    await waitForPublishedPorts(app.monitor, id, operation);
+    await waitForPublishedPorts({ monitor: app.monitor, operation }, id);
     const needsAddressMap =
       allAddressMappings(programAccess.info).length > 0 &&
       !(await canReachContainerAddresses(app.monitor, id));
@@ -280,7 +280,10 @@ async function createOnFreePorts(
       ? await findPortOutsideSpec(app, specWithPorts)
       : undefined;
     try {
-      await createTopology(app.monitor, specWithPorts, secrets, operation, { ...options, firstNodeHostPort });
+      await createTopology({ monitor: app.monitor, operation }, specWithPorts, secrets, {
+        ...options,
+        firstNodeHostPort,
+      });
       return;
     } catch (error) {
       const isPortTaken = error instanceof Failure && error.remedies.includes('choosePorts');

@@ -23,7 +23,7 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/mod
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { isLoadingError } from '../../core/redis/reply';
 import { LABEL } from '../../core/stored/labels';
 import { waitForLinkUp } from '../create/configure-replication';
@@ -68,14 +68,14 @@ export async function removeNode(
   strategy: RemovalStrategy,
   options: SlotMoveOptions = {},
 ): Promise<Text[]> {
-  const remover = new NodeRemover(monitor, topologyId, operation);
+  const remover = new NodeRemover({ monitor, operation }, topologyId);
   let { topology, plan } = await remover.replan(nodeId, strategy);
   refuseLastCopyLoss(plan, operation);
   const remarks: Text[] = [];
   const completedChanges: Text[] = [];
   try {
     if (plan.successor) {
-      const outcome = await runFailover(monitor, topologyId, plan.successor.id, operation);
+      const outcome = await runFailover({ monitor, operation }, topologyId, plan.successor.id);
       remarks.push(...(outcome.remarks ?? []));
       completedChanges.push(text('{0} has already become master.', outcome.to));
       ({ topology, plan } = await remover.replan(nodeId, 'leave'));
@@ -108,7 +108,7 @@ export async function removeUnneededNodes(
   topologyId: string,
   nodeIds: readonly string[],
 ): Promise<Text[]> {
-  const remover = new NodeRemover(monitor, topologyId, operation);
+  const remover = new NodeRemover({ monitor, operation }, topologyId);
   const topology = await remover.queryTopology();
   const selectedNodes = topology.nodes.filter(({ id }) => nodeIds.includes(id));
   const remainingTopology = { ...topology, nodes: topology.nodes.filter((n) => !selectedNodes.includes(n)) };
@@ -173,14 +173,13 @@ type RemovalTarget = Pick<NodeRemovalPlan, 'node' | 'leavers' | 'quorum'>;
 /** The steps by which nodes leave a topology. */
 class NodeRemover {
   constructor(
-    private readonly monitor: ServerAndContainerAccess,
+    private readonly work: Work,
     private readonly topologyId: string,
-    private readonly operation: OperationContext,
   ) {}
 
   async queryTopology(): Promise<TopologySnapshot> {
-    await this.monitor.connect();
-    return this.monitor.query(this.topologyId);
+    await this.work.monitor.connect();
+    return this.work.monitor.query(this.topologyId);
   }
 
   /** Plans the removal from the current state. @throws Failure when this option is no longer available */
@@ -207,7 +206,7 @@ class NodeRemover {
     migrations: MigrationRegistry,
     options: SlotMoveOptions,
   ): Promise<readonly Text[]> {
-    const { monitor, operation } = this;
+    const { monitor, operation } = this.work;
     let remarks: readonly Text[] = [];
     if (plan.slotMoves.length > 0) {
       const moveResult = await withoutReplicaMigration(monitor, [...plan.leavers, ...plan.repointed], () =>
@@ -235,7 +234,7 @@ class NodeRemover {
    * drained master and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
    */
   #retryWhileLoading(step: () => Promise<void>): Promise<void> {
-    const { operation } = this;
+    const { operation } = this.work;
     const what = text('Waiting for the nodes to load their data');
     let isWaitReported = false;
     const attempt = () =>
@@ -253,7 +252,7 @@ class NodeRemover {
   }
 
   async removeAndVerify(topology: TopologySnapshot, plan: RemovalTarget): Promise<Text[]> {
-    const { monitor, operation } = this;
+    const { monitor, operation } = this.work;
     const removedIds = new Set(plan.leavers.map((removedNode) => removedNode.id));
     const remainingTopology = { ...topology, nodes: topology.nodes.filter((n) => !removedIds.has(n.id)) };
     // The removed node may hold the completeness mark and the key of the certificate authority, so a remaining node gets
@@ -281,7 +280,7 @@ class NodeRemover {
     quorum: number,
   ): Promise<void> {
     try {
-      const sentinels = (await respondingNodeHandles(this.monitor, remainingTopology)).filter(
+      const sentinels = (await respondingNodeHandles(this.work.monitor, remainingTopology)).filter(
         (m) => m.role === 'sentinel',
       );
       await setSentinelQuorum(sentinels, monitoredMasterName(remainingTopology), quorum);
@@ -302,7 +301,7 @@ class NodeRemover {
   }
 
   async #checkRemaining(remainingTopology: TopologySnapshot, removedNode: NodeRef): Promise<Text[]> {
-    const { monitor, operation } = this;
+    const { monitor, operation } = this.work;
     // A node that was already unresponsive would fail checks that are not about it.
     const unresponsiveNode = remainingTopology.nodes.find((n) => observedRole(n) === undefined);
     if (unresponsiveNode)
@@ -339,7 +338,7 @@ class NodeRemover {
    * Waits until every node knows that a master has no slots left: a node that believes otherwise refuses to forget it.
    */
   waitUntilSlotless(topology: TopologySnapshot, node: NodeRef): Promise<void> {
-    const { monitor, operation } = this;
+    const { monitor, operation } = this.work;
     const what = text('waiting for every node to see that {0} has no slots', node.name);
     const isOwner = ({ ip, port, slots }: ClusterPeer) =>
       ip === node.ip && port === node.port && slots.length > 0;
@@ -367,7 +366,8 @@ class NodeRemover {
    * @throws Failure, Cancelled
    */
   async #reassignReplicas(plan: NodeRemovalPlan): Promise<void> {
-    const { monitor, topologyId, operation } = this;
+    const { monitor, operation } = this.work;
+    const { topologyId } = this;
     if (plan.repointed.length === 0) return;
     const topology = await monitor.query(topologyId);
     const nodes = await createNodeHandles(monitor, topology);

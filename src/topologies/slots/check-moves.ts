@@ -28,7 +28,7 @@ export async function checkSlotMoves(task: Task, moves: readonly SlotMove[]): Pr
   await checkWithMigrationNodes(monitor, topology, async (nodes) => {
     const countedMoves = await countKeysOfMoves(moves, async (id) => nodes.of(id));
     const { method } = await chooseSafeMigrationMethod(monitor, topology, countedMoves);
-    const memoryGuard = new MigrationMemoryGuard(monitor, topology, nodes, operation);
+    const memoryGuard = new MigrationMemoryGuard({ monitor, operation }, topology, nodes);
     const { losses } = await planNonKeyDataCopy(nodes, moves, method);
     await refuseLosses({ nodes, memoryGuard }, countedMoves, losses, operation);
     await assertMigrationNodesWritable(nodes, countedMoves, method);

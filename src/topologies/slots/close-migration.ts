@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationRegistry } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure, NEVER_ABORTED } from '../../core/model/operation-context';
 import { toSlotRanges } from '../../core/model/slot-ranges';
 import type { MigrationResult } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
+import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Work } from '../nodes/task';
@@ -71,10 +71,9 @@ type OpenSlotCloser = (
 async function closeOpenSlots(
   what: Text,
   closeMoves: OpenSlotCloser,
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   migrations: MigrationRegistry,
   topologyId: string,
-  operation: OperationContext,
   budgetMs = DEFAULT_BLOCK_BUDGET_MS,
 ): Promise<MigrationResult> {
   const topology = await waitForCurrentRoles({ monitor, operation }, topologyId);

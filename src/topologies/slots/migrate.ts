@@ -92,7 +92,7 @@ export function runMigration(
       unconfirmedKeys: new UnconfirmedKeys(control.assertLockHeld),
       ledger: new MovedKeyVerifier(),
       holdRecorder: createClusterHoldRecorder(monitor, topology),
-      memoryGuard: new MigrationMemoryGuard(monitor, topology, nodes, operation),
+      memoryGuard: new MigrationMemoryGuard({ monitor, operation }, topology, nodes),
       operation,
       blockBudgetMs,
     };

@@ -1,12 +1,10 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { errorMessage } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import type { OperationContext } from '../../core/model/operation-context';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, masterOf } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import {
   describeContainerMemoryShortage,
   describeEvictions,
@@ -17,6 +15,7 @@ import {
   slotImportOverheadBytes,
 } from '../nodes/memory-limits';
 import { readMemoryAfterEviction, readServerMemory } from '../nodes/read-memory';
+import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
 import { measureSlotBytes } from './measure-slots';
@@ -34,10 +33,9 @@ export class MigrationMemoryGuard {
   readonly #fullCacheIds = new Set<string>();
 
   constructor(
-    private readonly monitor: ServerAndContainerAccess,
+    private readonly work: Work,
     private readonly topology: TopologySnapshot,
     private readonly nodes: MigrationNodePool,
-    private readonly operation: OperationContext,
   ) {}
 
   /**
@@ -46,7 +44,7 @@ export class MigrationMemoryGuard {
    */
   async assertEnoughMemoryFor(
     moves: readonly SlotMoveWithKeyCounts[],
-    acceptLoss = this.operation.acceptLoss,
+    acceptLoss = this.work.operation.acceptLoss,
     otherLosses: readonly Text[] = [],
   ): Promise<void> {
     const movesWithKeys = moves.filter((move) => totalKeysOf([move]) > 0);
@@ -103,7 +101,7 @@ export class MigrationMemoryGuard {
       const fullMessage = isTarget ? describeOutOfMemory(name, after) : undefined;
       if (fullMessage) reports.push(fullMessage);
       const isLoss = fullMessage ?? (isTarget && !this.#fullCacheIds.has(id) && evictionMessage);
-      if (isLoss && !this.operation.acceptLoss) hasUnacceptedLoss = true;
+      if (isLoss && !this.work.operation.acceptLoss) hasUnacceptedLoss = true;
     }
     return { reports, hasUnacceptedLoss };
   }
@@ -133,7 +131,7 @@ export class MigrationMemoryGuard {
 
   /** Replicas ignore maxmemory, but not the limits of their containers. */
   async #createLimitCheck(id: string, memory: ServerMemory): Promise<(bytes: number) => Text | undefined> {
-    const engine = await this.monitor.connect();
+    const engine = await this.work.monitor.connect();
     const shard = this.topology.nodes.filter((n) => n.id === id || masterOf(n, this.topology)?.id === id);
     const containers = await settleAll(
       shard.filter(hasContainer).map(async ({ name, container }) => ({
@@ -164,11 +162,12 @@ export class MigrationMemoryGuard {
       const report = (keys: number): void => {
         if (performance.now() < nextReportAt) return;
         nextReportAt = performance.now() + PROGRESS_INTERVAL_MS;
-        this.operation.step(
+        this.work.operation.step(
           text('Checking for enough memory: measured {0} keys on {1}', formatCount(keys), source.name),
         );
       };
-      const slotSizes = sizes.get(from) ?? (await measureSlotBytes(source, this.operation.signal, report));
+      const slotSizes =
+        sizes.get(from) ?? (await measureSlotBytes(source, this.work.operation.signal, report));
       sizes.set(from, slotSizes);
       for (const { slot } of slots) bytes += slotSizes[slot] ?? 0;
     }

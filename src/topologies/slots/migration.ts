@@ -56,7 +56,12 @@ const createCloseSlotsUseCase =
       closeSlotsEffects(topology),
       operation,
       (innerOperation) =>
-        close(app.monitor, app.migrations, topology.id, innerOperation, app.maxBlockingCallMs()),
+        close(
+          { monitor: app.monitor, operation: innerOperation },
+          app.migrations,
+          topology.id,
+          app.maxBlockingCallMs(),
+        ),
     );
 
 /** Moves every open slot on to its target. @throws Failure, Cancelled */

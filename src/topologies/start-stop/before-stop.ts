@@ -255,7 +255,7 @@ async function failOverBeforeRestart(
 ): Promise<Remark> {
   assertNoOpenSlots(node, topology);
   operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
-  const { to } = await runFailover(monitor, topology.id, node.id, operation);
+  const { to } = await runFailover({ monitor, operation }, topology.id, node.id);
   return { node: node.id, what: text('{1} became master, because {0} keeps no data on disk', node.name, to) };
 }
 
@@ -285,10 +285,9 @@ export async function finishOpenSlotsBeforeStop(
   try {
     const losslessOperation = { ...operation, acceptLoss: false };
     const { outcome } = await finishOpenSlotMoves(
-      monitor,
+      { monitor, operation: losslessOperation },
       new MigrationRegistry(),
       topology.id,
-      losslessOperation,
     );
     if (outcome === 'cancelled') throw new Cancelled();
     const what = text(

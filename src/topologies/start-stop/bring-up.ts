@@ -5,7 +5,6 @@ import { assertActionPossible } from '../../core/model/conditions';
 import { holdRecordsIn } from '../../core/model/copies/take-down-record';
 import { Failure, requireTopologyExists, rethrowWithChanges } from '../../core/model/failure';
 import { outageOf } from '../../core/model/health/outage';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySecrets } from '../../core/model/secrets';
 import type { TopologySnapshot, TopologyState } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
@@ -27,6 +26,7 @@ import { refuseWhileRestoring } from '../lockout/admit-clients';
 import { createNodeHandles } from '../nodes/node-handle';
 import { refreshTimeSeriesClusterMap } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
+import type { Work } from '../nodes/task';
 import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
 import { removeUnusedNetwork } from '../rebuild/interrupted-creation';
@@ -54,18 +54,20 @@ interface BringUpOptions {
  * @throws Failure, Cancelled
  */
 export async function createOrStart(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   spec: Spec,
-  operation: OperationContext,
   { secrets, file, loadData }: BringUpOptions,
 ): Promise<{ id: string; made: boolean; remarks?: readonly Remark[] }> {
   const engine = await monitor.connect();
   await monitor.relist();
   const existingTopology = findCreatedTopology(monitor, spec.name);
   if (!existingTopology) {
-    await removeUnusedNetwork(monitor, spec.name, operation);
+    await removeUnusedNetwork({ monitor, operation }, spec.name);
     const specWithFreePorts = await withFreePortRanges(engine, spec);
-    const { id } = await createTopology(monitor, specWithFreePorts, secrets, operation, { file, loadData });
+    const { id } = await createTopology({ monitor, operation }, specWithFreePorts, secrets, {
+      file,
+      loadData,
+    });
     return { id, made: true };
   }
   if (existingTopology.state === 'incomplete' && existingTopology.spec?.seeded)
@@ -85,9 +87,9 @@ export async function createOrStart(
       ? [text('The missing parts of {0} were created again.', existingTopology.name)]
       : [];
     remarks.push(
-      ...(await startNodes(monitor, ids, operation).catch(rethrowWithChanges(() => completedChanges))),
+      ...(await startNodes({ monitor, operation }, ids).catch(rethrowWithChanges(() => completedChanges))),
     );
-    await confirmNodesStarted(monitor, ids, operation);
+    await confirmNodesStarted({ monitor, operation }, ids);
     // A node that starts with the lockout of a restore would never pass the checks below.
     for (const what of await undoLeftoverChanges(monitor, existingTopology.id, ids))
       remarks.push({ node: ids[0] ?? '', what });
@@ -95,13 +97,13 @@ export async function createOrStart(
   if ((await readSentinelPauses(engine, existingTopology)).length > 0)
     remarks.push(
       ...(await runLockedStep(operation, (lockedOperation) =>
-        resumePausedSentinels(monitor, existingTopology.id, lockedOperation),
+        resumePausedSentinels({ monitor, operation: lockedOperation }, existingTopology.id),
       )),
     );
   if (existingTopology.manual) assertActionPossible(await monitor.query(existingTopology.id), 'wait');
   await refuseWhileRestoring(monitor, existingTopology);
   operation.step(text('Waiting until {0} is ready', existingTopology.name));
-  await waitUntilTopologyVerified(monitor, existingTopology.id, READY_TIMEOUT_MS, operation);
+  await waitUntilTopologyVerified({ monitor, operation }, existingTopology.id, READY_TIMEOUT_MS);
   // It is not ready for a failover while an interrupted restart still holds that off.
   if (holdRecordsIn(await readTakeDownRecords(engine, existingTopology.id)).length > 0)
     await runLockedStep(operation, (lockedOperation) =>
@@ -145,9 +147,8 @@ function cannotBringUpFailure(
  * @throws Failure, Cancelled
  */
 export async function finishInterruptedCreation(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   topologyId: string,
-  operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   const initialTopology = requireTopologyExists(monitor.store.get(topologyId));
@@ -164,7 +165,7 @@ export async function finishInterruptedCreation(
       ),
     );
   const stoppedIds = initialTopology.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id);
-  await startNodes(monitor, stoppedIds, operation);
+  await startNodes({ monitor, operation }, stoppedIds);
   const topology = requireTopologyExists(monitor.store.get(topologyId));
   const nodes = await createNodeHandles(monitor, topology);
   if (topology.manual) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
@@ -186,10 +187,9 @@ export async function finishInterruptedCreation(
  * @throws Failure with the checks that failed; Cancelled
  */
 export async function waitUntilTopologyVerified(
-  monitor: RedisServerAccess,
+  { monitor, operation }: Work<RedisServerAccess>,
   topologyId: string,
   timeoutMs: number,
-  operation: OperationContext,
   requiredNodes: 'all' | 'running' = 'all',
 ): Promise<void> {
   const name = monitor.store.get(topologyId)?.name ?? topologyId;

@@ -121,7 +121,7 @@ async function backUpBeforeFollowing(
   // With `replica-read-only no`, it would still take writes.
   await writeBlocks.add(node);
   const queriedNode = withInfoReply(node, await readNodeInfo(monitor, node, 'all'));
-  const { name } = await backUpNode(monitor, topology, queriedNode, operation, {
+  const { name } = await backUpNode({ monitor, topology, operation }, queriedNode, {
     areWritesPaused: writeBlocks.has(node),
   });
   return text(

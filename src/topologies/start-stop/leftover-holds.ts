@@ -32,7 +32,7 @@ export async function resumeLeftoverSentinelPauses(
   if (!hasPause) return [];
   const progressTitle = text('Unpausing the sentinels of {0}', topology.name);
   const result = runOperation(app, topology, { progressTitle }, operation, (innerOperation) =>
-    resumePausedSentinels(app.monitor, topology.id, innerOperation, wakingNodeIds),
+    resumePausedSentinels({ monitor: app.monitor, operation: innerOperation }, topology.id, wakingNodeIds),
   );
   return wakingNodeIds ? result : result.catch(noRemarksIfBusy);
 }

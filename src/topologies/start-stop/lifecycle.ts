@@ -116,9 +116,8 @@ async function forEachContainer(
  * @throws Failure, Cancelled
  */
 export async function startNodes(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   nodeIds: readonly string[],
-  operation: OperationContext,
   options: StartNodesOptions = {},
 ): Promise<readonly Remark[]> {
   if (nodeIds.length > 0) await monitor.relist();
@@ -202,7 +201,7 @@ export async function stopAndRebuild(task: Task<NodeProvisioner>, suggestedImage
     userActionTitle('startAll'),
   );
   if (loss) assertLossAccepted(operation, [loss], next);
-  if (disconnectedNodes.length > 0) await stopNodes(monitor, idsOf(disconnectedNodes), operation);
+  if (disconnectedNodes.length > 0) await stopNodes({ monitor, operation }, idsOf(disconnectedNodes));
   // This needs their logs, which go with containers that are created again.
   await discardLeftoverSyncSnapshots(monitor, idsOf(topology.nodes));
   await rebuildTopology(task, suggestedImage);
@@ -255,9 +254,8 @@ const FAILOVER_TIMEOUT_MS = 60_000;
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function stopNodes(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   nodeIds: readonly string[],
-  operation: OperationContext,
   { lossAcceptedNodeIds = [] }: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
   const work = { monitor, operation };
@@ -370,9 +368,8 @@ export async function describeAutoRemovedContainers(
  * @throws Failure, also if the engine would delete one of the containers when it stops; Cancelled
  */
 export async function restartNodes(
-  monitor: NodeProvisioner,
+  { monitor, operation }: Work<NodeProvisioner>,
   nodeIds: readonly string[],
-  operation: OperationContext,
   { lossAcceptedNodeIds = [], isDrillFault }: StopNodesOptions & Pick<StartNodesOptions, 'isDrillFault'> = {},
 ): Promise<readonly Remark[]> {
   const work = { monitor, operation };
@@ -395,19 +392,17 @@ export async function restartNodes(
     const isPartOfRestart = existingNodesOf(monitor, [id]).some(isRunningOrPaused);
     const start = async (): Promise<void> => {
       // Not cancellable: the node would stay stopped.
-      const startPromise = startNodes(
-        monitor,
-        [id],
-        { ...operation, signal: NEVER_ABORTED },
-        { isPartOfRestart, isDrillFault },
-      );
+      const startPromise = startNodes({ monitor, operation: { ...operation, signal: NEVER_ABORTED } }, [id], {
+        isPartOfRestart,
+        isDrillFault,
+      });
       const completedChanges = () =>
         describeCompletedNodes(monitor, isPartOfRestart ? [id] : [], (name) =>
           text('{0} was stopped for its restart.', name),
         );
       remarks.push(...(await startPromise.catch(rethrowWithChanges(completedChanges))));
       // A server that does not come back ends the restart before the next one is stopped.
-      await confirmNodesStarted(monitor, [id], { ...operation, signal: NEVER_ABORTED });
+      await confirmNodesStarted({ monitor, operation: { ...operation, signal: NEVER_ABORTED } }, [id]);
     };
     const policy = {
       allStoppingIds: nodeIdsInSameContainers(monitor, existingNodesOf(monitor, [id])),
@@ -446,9 +441,8 @@ export interface PauseNodesOptions {
 
 /** Freezes the nodes: their connections stay open but silent. @throws Failure, Cancelled */
 export async function pauseNodes(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   nodeIds: readonly string[],
-  operation: OperationContext,
   { idsWithoutWritePause = [] }: PauseNodesOptions = {},
 ): Promise<readonly Remark[]> {
   await removeStalePauseAndIsolationRecords(await monitor.connect());
@@ -470,9 +464,8 @@ const findNodeInContainer = (
 
 /** A master that was replaced meanwhile comes back as a replica. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export function unpauseNodes(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   nodeIds: readonly string[],
-  operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const unpausedIds: string[] = [];
   const unpauseOrStart: ContainerAction = (engine, id, signal) => {
@@ -505,9 +498,8 @@ export function unpauseNodes(
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export function reconnectNode(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   node: NodeSnapshot,
-  operation: OperationContext,
   connect: () => Promise<unknown>,
 ): Promise<readonly Remark[]> {
   return startNodesSafely({ monitor, operation }, [node.id], async () => {
@@ -519,9 +511,8 @@ export function reconnectNode(
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
 export function killNodes(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   nodeIds: readonly string[],
-  operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const kill: ContainerAction = async (engine, id, signal) => {
     const server = findNodeInContainer(monitor, nodeIds, id);

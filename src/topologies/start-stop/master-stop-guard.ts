@@ -4,14 +4,13 @@ import { warnOnError } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { isRunningOrPaused } from '../../core/model/node-presence';
 import type { NodeRef } from '../../core/model/node-ref';
-import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type InfoFields, keyCountIn } from '../../core/model/parse/info';
 import { mayHaveNonKeyData } from '../../core/model/parse/non-key-data';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterChosenBySentinels, observedRole, requireContainer } from '../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { replicaOfCommand } from '../failover/failover-plan';
@@ -33,6 +32,7 @@ import { failureDetectionMs, replicaKnowsOpenSlots } from '../nodes/master-statu
 import { WRITE_PAUSE_DURATION_MS } from '../nodes/pause-commands';
 import { rethrowAsFailure } from '../nodes/server-errors';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
+import type { Work } from '../nodes/task';
 import { ConditionNotMet, settleAll, waitUntil, waitWithProgress } from '../nodes/wait';
 import type { MasterStateAtStop } from './confirm-data';
 import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
@@ -68,12 +68,12 @@ export class MasterStopGuard {
   #savedOffset: string | undefined;
 
   constructor(
-    private readonly monitor: ServerAndContainerAccess,
+    private readonly work: Work,
     readonly topology: TopologySnapshot,
     readonly node: NodeSnapshot,
     private readonly policy: ServerStopPolicy,
-    private readonly operation: OperationContext,
   ) {
+    const { monitor, operation } = work;
     this.#server = new StoppingServer(monitor, node, policy.savesBeforeStop === true);
     const [shard = { nodes: [node], namedMasterId: undefined }] = shardsContainingNodes(topology, [node.id]);
     this.#analyzer = new ShardAnalyzer(monitor, topology, shard, operation);
@@ -107,7 +107,8 @@ export class MasterStopGuard {
    * @throws Failure, Cancelled
    */
   async prepare(): Promise<void> {
-    const { monitor, topology, node, policy, operation } = this;
+    const { monitor, operation } = this.work;
+    const { topology, node, policy } = this;
     this.#keepsDataAfterStop = policy.savesBeforeStop || (await this.#analyzer.keepsDataAfterStop(node));
     const info = await this.#server.info();
     // If this process died, impatient sentinels would replace the paused master, which would then accept writes again.
@@ -161,7 +162,7 @@ export class MasterStopGuard {
 
   /** For a master that was not stopped after all. If it has been replaced meanwhile, it must accept no more writes. */
   async resume(): Promise<void> {
-    const warnUnknown = warnOnError(this.monitor.log, `the successor of ${this.node.name}`);
+    const warnUnknown = warnOnError(this.work.monitor.log, `the successor of ${this.node.name}`);
     const successor = await this.#waitForSuccessor().catch(warnUnknown);
     await this.#server.resumeWrites(successor ? [replicaOfCommand(successor), DROP_CLIENTS_COMMAND] : []);
     this.#server.close();
@@ -173,7 +174,8 @@ export class MasterStopGuard {
   }
 
   async #waitForSuccessor(): Promise<NodeRef | undefined> {
-    const { monitor, topology, node } = this;
+    const { monitor } = this.work;
+    const { topology, node } = this;
     if (topology.shape !== 'sentinel' || !this.#server.areWritesPaused) return undefined;
     const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
       const currentTopology = await monitor.query(topology.id);
@@ -185,7 +187,7 @@ export class MasterStopGuard {
     };
     const options = {
       signal: NEVER_ABORTED,
-      step: this.operation.step,
+      step: this.work.operation.step,
       timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
       everyMs: 200,
     };
@@ -215,7 +217,8 @@ export class MasterStopGuard {
 
   /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
   async #holdLaggingReplicas(waitMs: number, areWritesPaused: boolean): Promise<boolean> {
-    const { topology, node, policy, operation } = this;
+    const { operation } = this.work;
+    const { topology, node, policy } = this;
     await this.#updatePlan(waitMs, areWritesPaused);
     const needsSyncedReplica = !policy.isPartOfRestart && this.#nodesWithStep('trust').length === 0;
     if (
@@ -243,7 +246,7 @@ export class MasterStopGuard {
 
   async #updatePlan(catchUpTimeoutMs: number, areWritesPaused: boolean): Promise<void> {
     const { allStoppingIds: nodes = [this.node.id], isPartOfRestart, savesBeforeStop } = this.policy;
-    const acceptsLoss = this.operation.acceptLoss === true;
+    const acceptsLoss = this.work.operation.acceptLoss === true;
     const action = { kind: 'stop', nodes, comesBack: isPartOfRestart, acceptsLoss } as const;
     const options = { catchUpTimeoutMs, savesBeforeStop, readsInfoOnly: areWritesPaused };
     this.#plan = await this.#analyzer.plan(action, options).finally(() => this.#analyzer.close());
@@ -255,7 +258,8 @@ export class MasterStopGuard {
 
   /** @returns the loss that is possible if the replica cannot be held */
   async #holdReplica(replica: NodeSnapshot): Promise<Text[]> {
-    const { monitor, topology, node, operation } = this;
+    const { monitor, operation } = this.work;
+    const { topology, node } = this;
     this.#heldIds.add(replica.id);
     operation.step(text('Holding back {0}, which lacks data that its master has', replica.name));
     const obstacle = await holdReplicaFromPromotion(monitor, topology, replica);
@@ -274,21 +278,22 @@ export class MasterStopGuard {
   async #pauseWrites(): Promise<void> {
     await this.#server.pause().catch((error: unknown) => {
       if (this.policy.savesBeforeStop || !(error instanceof ServerError)) throw error;
-      this.monitor.log.warn(`${this.node.name} is stopped without a pause of writes: ${error.message}`);
+      this.work.monitor.log.warn(`${this.node.name} is stopped without a pause of writes: ${error.message}`);
     });
   }
 
   async #save(): Promise<void> {
     this.#savedOffset = (await this.#server.info()).get('master_repl_offset');
     const stepText = text('{0} is saving its data', this.node.name);
-    return waitWithProgress(this.operation.step, stepText, () => this.#server.save()).catch(
+    return waitWithProgress(this.work.operation.step, stepText, () => this.#server.save()).catch(
       rethrowAsFailure(text('{0} could not save its data', this.node.name)),
     );
   }
 
   /** Checked while writes are paused, because a client may have written since the user was asked. */
   async #refuseLossOfMemory(info: InfoFields, wereWritesPaused: boolean): Promise<void> {
-    const { node, policy, operation } = this;
+    const { operation } = this.work;
+    const { node, policy } = this;
     const keys = keyCountIn(info);
     if (this.#keepsDataAfterStop || policy.lossAcceptedNodeIds?.includes(node.id)) return;
     if (!wereWritesPaused) await this.#updatePlan(PAUSED_CATCH_UP_TIMEOUT_MS, true);
@@ -307,7 +312,8 @@ export class MasterStopGuard {
 
   /** Records the facts that neither the master's files nor its log will show. */
   async #writeStopRecord(info: InfoFields): Promise<void> {
-    const { monitor, topology, node, operation } = this;
+    const { monitor, operation } = this.work;
+    const { topology, node } = this;
     const lossAcceptedNodes = this.#nodesWithStep('giveUp');
     for (const lossAcceptedNode of lossAcceptedNodes)
       await recordDataLossConsent({ monitor, topology, operation }, lossAcceptedNode);
@@ -345,7 +351,7 @@ export class MasterStopGuard {
   async #startsAsReplica(): Promise<boolean> {
     const { origin, shape } = this.topology;
     if (origin === 'created' || shape === 'cluster' || !this.#keepsDataAfterStop) return false;
-    return (await readNodeStartup(this.monitor, this.node)).likelyReplicaOf !== undefined;
+    return (await readNodeStartup(this.work.monitor, this.node)).likelyReplicaOf !== undefined;
   }
 }
 

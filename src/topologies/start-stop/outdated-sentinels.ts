@@ -14,7 +14,7 @@ import { errorMessage, Failure, withAdvice } from '../../core/model/failure';
 import { joinFirstThreeNames } from '../../core/model/node-names';
 import { isRunningOrPaused } from '../../core/model/node-presence';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
-import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure } from '../../core/model/operation-context';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -38,7 +38,7 @@ import { DROP_CLIENTS_COMMAND } from '../nodes/commands';
 import { createFailoverNodeResolver } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError, wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
+import type { Task, Work } from '../nodes/task';
 import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
 
@@ -65,10 +65,9 @@ const sentinelsNotReportingMaster = (master: NodeSnapshot, topology: TopologySna
  * @throws Failure; what `start` throws
  */
 export async function withOutdatedSentinelsPaused(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   topologyId: string,
   master: NodeSnapshot,
-  operation: OperationContext,
   start: () => Promise<void>,
 ): Promise<void> {
   const engine = await monitor.connect();
@@ -178,9 +177,8 @@ export async function informSentinelsOfMaster(task: Task, master: NodeSnapshot):
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function resumePausedSentinels(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   topologyId: string,
-  operation: OperationContext,
   wakingNodeIds: readonly string[] = [],
 ): Promise<Remark[]> {
   const topology = monitor.store.get(topologyId);

@@ -1,6 +1,6 @@
 import { Failure } from '../../core/model/failure';
 import { isPausedOrCutOff, isRunningAndConnected } from '../../core/model/node-presence';
-import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -32,10 +32,8 @@ const NODES_READY_TIMEOUT_MS = 60_000;
 
 /** Plans the start of nodes for each shard that it affects. It changes nothing. @throws Failure, Cancelled */
 export async function planShardStarts(
-  monitor: ServerAndContainerAccess,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   nodeIds: readonly string[],
-  operation: OperationContext,
   { isPartOfRestart = false, isDrillFault, unsavedNodeIds, afterPartition }: StartNodesOptions = {},
 ): Promise<ShardStartPlan[]> {
   const startingNodes = topology.nodes.filter(({ id }) => nodeIds.includes(id));
@@ -87,7 +85,7 @@ export async function planShardStartsWithoutLoss(
     await cancelableDelay(500, operation.signal)
   ) {
     const topology = await monitor.query(task.topology.id);
-    const plans = await planShardStarts(monitor, topology, nodeIds, operation, options);
+    const plans = await planShardStarts({ monitor, topology, operation }, nodeIds, options);
     const losses = plans.flatMap(({ analyzer, losses }) =>
       losses.map((loss) => ({
         ...describeShardLoss(
@@ -127,10 +125,17 @@ export async function findOutdatedMasterIds(
   nodeIds: readonly string[],
 ): Promise<string[]> {
   if (nodeIds.length === 0) return [];
-  const plans = await planShardStarts(monitor, topology, nodeIds, {
-    signal: NEVER_ABORTED,
-    step() {},
-    acceptLoss: true,
-  });
+  const plans = await planShardStarts(
+    {
+      monitor,
+      topology,
+      operation: {
+        signal: NEVER_ABORTED,
+        step() {},
+        acceptLoss: true,
+      },
+    },
+    nodeIds,
+  );
   return plans.flatMap(({ steps }) => shardStepsOfKind(steps, 'promote').map(({ other }) => other));
 }

@@ -112,7 +112,7 @@ export async function failBackToOriginalMaster(
       timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
       everyMs: 200,
     });
-    await runFailover(monitor, topology.id, originalMaster.id, operation);
+    await runFailover({ monitor, operation }, topology.id, originalMaster.id);
     return text(
       '{0} had lost data, and got it back from {1} before it became master again',
       originalMaster.name,

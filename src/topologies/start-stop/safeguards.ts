@@ -64,7 +64,7 @@ export async function runBackupSteps(
         if (!temporaryServer && !replicatesWritesTo(analyzer, node, other)) await writeBlocks.add(node);
         const infoAtPlanning = analyzer.pausedOrCutOffInfoOf(node.id);
         const source = infoAtPlanning && !temporaryServer ? withInfoReply(node, infoAtPlanning) : node;
-        const { name } = await backUpNode(monitor, topology, source, operation, {
+        const { name } = await backUpNode({ monitor, topology, operation }, source, {
           temporaryServer,
           areWritesPaused: writeBlocks.has(node),
         });
@@ -148,7 +148,7 @@ export async function backUpKeysInUnownedSlots(
       for await (const { keys } of scanKeys(server, operation.signal))
         unownedKeyCount += keys.filter((key) => !ownsSlot(keySlotOfBytes(key))).length;
       if (unownedKeyCount === 0) continue;
-      const { name } = await backUpNode(monitor, topology, node, operation, { temporaryServer: server });
+      const { name } = await backUpNode({ monitor, topology, operation }, node, { temporaryServer: server });
       const what = text(
         '{0} had keys in slots that it does not own, which its server deletes when it starts (keys: {1}). They are in the backup “{2}”.',
         node.name,

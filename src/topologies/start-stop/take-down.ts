@@ -55,7 +55,7 @@ export async function takeServersDown(
   if (policy.isPartOfRestart) await assertStoppable(work, nodes);
   const guards = nodes
     .filter(({ node }) => observedRole(node) === 'master')
-    .map(({ node, topology }) => new MasterStopGuard(monitor, topology, node, policy, operation));
+    .map(({ node, topology }) => new MasterStopGuard({ monitor, operation }, topology, node, policy));
   const topologyIds = new Set(guards.map(({ topology }) => topology.id));
   let isStopped = false;
   try {

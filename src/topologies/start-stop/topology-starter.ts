@@ -393,12 +393,8 @@ export class TopologyStarter implements Task {
   /** @throws Failure, Cancelled */
   async startReplacedMasters(start: (nodeIds: readonly string[]) => Promise<void>): Promise<void> {
     if (this.#promotedNode)
-      await withOutdatedSentinelsPaused(
-        this.monitor,
-        this.topology.id,
-        this.#promotedNode,
-        this.operation,
-        () => start(this.replacedMasterIds),
+      await withOutdatedSentinelsPaused(this, this.topology.id, this.#promotedNode, () =>
+        start(this.replacedMasterIds),
       );
   }
 

@@ -149,7 +149,7 @@ export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Re
     assertLossAccepted(operation, [replacedMessage, loss], text('It stays paused.'));
   }
   await killContainer(engine, id, 'SIGKILL');
-  await confirmKilled(monitor, [node.id], { ...operation, signal: NEVER_ABORTED });
+  await confirmKilled({ monitor, operation: { ...operation, signal: NEVER_ABORTED } }, [node.id]);
   await endContainerIsolation(engine, [id]);
   const restartedMessage = text(
     'It was restarted as a replica, because it would have accepted the writes that were waiting for it, and then discarded them. Settings that it had only in memory are gone.',

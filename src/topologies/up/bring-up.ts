@@ -33,8 +33,8 @@ export async function waitUntilTopologyReady(
   requiredNodes: 'all' | 'running' = 'all',
 ): Promise<void> {
   await refuseWhileRestoring(monitor, topology);
-  await waitUntilTopologyVerified(monitor, topology.id, READY_TIMEOUT_MS, operation, requiredNodes);
-  await waitForPublishedPorts(monitor, topology.id, operation);
+  await waitUntilTopologyVerified({ monitor, operation }, topology.id, READY_TIMEOUT_MS, requiredNodes);
+  await waitForPublishedPorts({ monitor, operation }, topology.id);
 }
 
 const withRemarkHandler = ({ notify }: Application, operation: OperationContext): OperationContext => ({
@@ -81,7 +81,7 @@ export async function bringUpTopology(
     )
       return { id: existingTopology.id, made: true };
     const secrets = createSecrets(spec, password);
-    const { remarks = [], ...outcome } = await createOrStart(monitor, spec, innerOperation, {
+    const { remarks = [], ...outcome } = await createOrStart({ monitor, operation: innerOperation }, spec, {
       secrets,
       file,
       loadData,
@@ -155,7 +155,7 @@ export function finishInterruptedTopology(
         operation: withRemarkHandler(app, innerOperation),
       }))
     )
-      await finishInterruptedCreation(app.monitor, id, innerOperation);
+      await finishInterruptedCreation({ monitor: app.monitor, operation: innerOperation }, id);
     await waitForPublishedPortsOrNotify(app, id, innerOperation);
   });
 }

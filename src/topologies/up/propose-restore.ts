@@ -57,7 +57,7 @@ export async function proposeRestore(
       topology,
       joinTexts([sourceDescription, ...singleShardBackupWarnings(backup)], ' ') ?? sourceDescription,
     )),
-    check: (operation) => assertBackupRestorable(app.monitor, backup, topology.id, operation),
+    check: (operation) => assertBackupRestorable({ monitor: app.monitor, operation }, backup, topology.id),
     run: (operation) => restoreTopology(app, backup, topology, operation),
   };
 }
@@ -79,8 +79,8 @@ export async function proposeImport(
     )),
     lines: importData.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
     check: (operation) =>
-      withFilesUploadedToVolume(app.monitor, importData, topology.id, operation, (upload) =>
-        assertBackupRestorable(app.monitor, upload, topology.id, operation),
+      withFilesUploadedToVolume({ monitor: app.monitor, operation }, importData, topology.id, (upload) =>
+        assertBackupRestorable({ monitor: app.monitor, operation }, upload, topology.id),
       ),
     run: (operation) => importIntoTopology(app, paths, topology, operation),
   };

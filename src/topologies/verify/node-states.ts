@@ -3,7 +3,6 @@ import { KILLED_EXIT_REPORT, readExitReport } from '../../core/docker/containers
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { untestedVersionRemark } from '../../core/model/images/untested-version';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
@@ -12,6 +11,7 @@ import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { poll } from '../../core/wait';
 import type { Remark } from '../nodes/remark';
+import type { Work } from '../nodes/task';
 import { ConditionNotMet, forEachLimit, waitUntil, waitWithProgress } from '../nodes/wait';
 import { readServerVersion } from '../servers/inspect-image';
 import { readContainerImageName } from '../servers/running-image';
@@ -22,40 +22,31 @@ import { readContainerImageName } from '../servers/running-image';
  * @returns remarks for the user
  * @throws Failure if a node is not in the promised state; Cancelled
  */
-export type NodeStateCheck = (
-  monitor: ServerAndContainerAccess,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-) => Promise<Remark[]>;
+export type NodeStateCheck = (work: Work, nodeIds: readonly string[]) => Promise<Remark[]>;
 
 const NODE_STATE_TIMEOUT_MS = 15_000;
 
 const MAX_CONCURRENT_CHECKS = 6;
 
 const confirmEachNode =
-  (
-    check: (
-      monitor: ServerAndContainerAccess,
-      node: NodeSnapshot,
-      operation: OperationContext,
-    ) => Promise<Text | undefined>,
-  ): NodeStateCheck =>
-  async (monitor, nodeIds, operation) => {
+  (check: (work: Work, node: NodeSnapshot) => Promise<Text | undefined>): NodeStateCheck =>
+  async (work, nodeIds) => {
     const remarks: Remark[] = [];
     await forEachLimit(nodeIds, MAX_CONCURRENT_CHECKS, async (id) => {
-      const node = monitor.store.findNode(id)?.node;
+      const node = work.monitor.store.findNode(id)?.node;
       if (!node?.container) return;
-      const message = await check(monitor, node, operation);
+      const message = await check(work, node);
       if (message) remarks.push({ node: id, what: message });
     });
     return remarks;
   };
 
 /** Confirms that the servers reply. A server that runs but is still loading or silent gets a remark. */
-export const confirmNodesStarted: NodeStateCheck = confirmEachNode((monitor, node, { signal, step }) =>
-  waitWithProgress(step, text('Waiting for {0} to respond', node.name), (reportCause) =>
-    waitForReply(monitor, node, signal, reportCause),
-  ),
+export const confirmNodesStarted: NodeStateCheck = confirmEachNode(
+  ({ monitor, operation: { signal, step } }, node) =>
+    waitWithProgress(step, text('Waiting for {0} to respond', node.name), (reportCause) =>
+      waitForReply(monitor, node, signal, reportCause),
+    ),
 );
 
 async function waitForReply(
@@ -123,7 +114,7 @@ const confirmContainerState = (
   isExpectedState: (state: InspectedState) => boolean,
   remarkFor?: (node: NodeSnapshot, state: InspectedState) => Text | undefined,
 ): NodeStateCheck =>
-  confirmEachNode(async (monitor, node, { signal }) => {
+  confirmEachNode(async ({ monitor, operation: { signal } }, node) => {
     const engine = await monitor.connect();
     const checkState = async (): Promise<InspectedState | ConditionNotMet | undefined> => {
       const inspection = await inspectContainer(engine, requireContainer(node).id, signal).catch(

@@ -53,7 +53,7 @@ async function addServersAt(context: CommandContext, address: string): Promise<v
       context.log,
       t('Add Servers by Address'),
       true,
-      (operation) => surveyServersByAddress(savedAddresses, access, operation),
+      (operation) => surveyServersByAddress({ monitor: savedAddresses, operation }, access),
     ).catch((error: unknown) => {
       if (error instanceof AccessInputNeeded) return error;
       throw error;

@@ -20,7 +20,7 @@ export const addFromKubernetesCommand: CommandHandler = async (context) => {
   const savedAddresses = savedAddressMonitorOf(context);
   const surveyPods = (query: PodQuery): Promise<PodSurvey> =>
     withNotificationProgress(context.log, t('Add from Kubernetes'), true, (operation) =>
-      findPods(savedAddresses, query, operation),
+      findPods({ monitor: savedAddresses, operation }, query),
     );
   const podQuery = await askForNamespace(context);
   let survey = await surveyPods(podQuery);

@@ -172,7 +172,7 @@ export const enterPasswordCommand: CommandHandler = async (baseContext, args) =>
   const nodes = await pickNodesWithSamePassword(monitor, chosenNodes);
   const login = await askForLogin(joinNames(nodes.map(({ node }) => node.name)));
   const ids = nodes.map(({ node }) => node.id);
-  await withViewProgress(log, (operation) => tryAndSaveLogin(monitor, ids, login, operation));
+  await withViewProgress(log, (operation) => tryAndSaveLogin({ monitor, operation }, ids, login));
 };
 
 async function askForLogin(nodeNames: string): Promise<Login> {

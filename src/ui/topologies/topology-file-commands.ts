@@ -187,7 +187,7 @@ async function bringUpTopologyOfFile(
   const proposal = await proposeBringUp(context, file, context.notify);
   const run = async (operation: OperationContext): Promise<string> => {
     const topologyId = await proposal.run(operation);
-    await waitForPublishedPorts(context.monitor, topologyId, operation);
+    await waitForPublishedPorts({ monitor: context.monitor, operation }, topologyId);
     return topologyId;
   };
   const id = await (taskOperation

@@ -19,11 +19,10 @@ const operation = { signal: NEVER_ABORTED, step() {} };
 void (
   isUrl(what)
     ? surveyServersByAddress(
-        monitor,
+        { monitor, operation },
         { entry: { ...parseServerUrl(what).url, allowed: [] }, logins: [] },
-        operation,
       )
-    : findPods(monitor, { namespace: what }, operation)
+    : findPods({ monitor, operation }, { namespace: what })
 ).then((survey) => {
   monitor.watch(survey);
   monitor.setViewing('tree', 'all');

@@ -50,10 +50,9 @@ export async function withCluster(
   const name = uniqueName('bench-reshard');
   const wish = { ...defaultSpec('cluster', name, image), firstPort: 24_000 };
   const { id } = await createTopology(
-    monitor,
+    { monitor, operation: work },
     await withFreePortRanges(await monitor.connect(), wish),
     {},
-    work,
   );
   const now = async () => {
     const topology = await monitor.queryNodes(id);
@@ -86,7 +85,7 @@ export async function withCluster(
       },
     });
   } finally {
-    await removeTopology(monitor, id, work);
+    await removeTopology({ monitor, operation: work }, id);
   }
 }
 

@@ -53,7 +53,7 @@ export async function killMovers(
     const open = openSlots(await asked(monitor, id)).length;
     if (open > 0) killed.hit++;
     const close = round % 2 === 0 ? finishOpenSlotMoves : undoOpenSlotMoves;
-    await close(monitor, new MigrationRegistry(), id, work);
+    await close({ monitor, operation: work }, new MigrationRegistry(), id);
     const after = await asked(monitor, id);
     const left = openSlots(after).length;
     const lost = await missing(monitor, after, keysPerSlot);

@@ -15,7 +15,6 @@ import { keySlot } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer, slotOwningMasters } from '../../../core/model/topology';
-import type { ServerAndContainerAccess } from '../../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../../core/redis/reply';
 import type {
   EXERCISE_NODE_ACTIONS,
@@ -25,6 +24,7 @@ import type {
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { poll } from '../../../core/wait';
 import { rethrowAsFailure } from '../../../topologies/nodes/server-errors';
+import type { Work } from '../../../topologies/nodes/task';
 import { settleAll } from '../../../topologies/nodes/wait';
 import { cutOffNodes, removePartition } from '../../../topologies/partition/cut';
 import { planPartition } from '../../../topologies/partition/plan-partition';
@@ -174,7 +174,7 @@ export class ExerciseActionRunner {
     }
     const line = `docker ${action.do} ${nodes.map((node) => requireContainer(node).name).join(' ')}`;
     this.operation.step(text('{0}', line));
-    await applyContainerAction(monitor, action.do, nodes, this.operation);
+    await applyContainerAction({ monitor, operation: this.operation }, action.do, nodes);
     reportLine(line);
   }
 }
@@ -185,10 +185,9 @@ export class ExerciseActionRunner {
  * @throws Failure, Cancelled
  */
 async function applyContainerAction(
-  monitor: ServerAndContainerAccess,
+  { monitor, operation }: Work,
   action: Exclude<(typeof EXERCISE_NODE_ACTIONS)[number], 'partition'>,
   nodes: readonly NodeSnapshot[],
-  operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   await settleAll(
@@ -210,5 +209,5 @@ async function applyContainerAction(
     restart: confirmNodesStarted,
   };
   const ids = nodes.map(({ id }) => id);
-  if (action !== 'pause' && action !== 'unpause') await confirmByAction[action](monitor, ids, operation);
+  if (action !== 'pause' && action !== 'unpause') await confirmByAction[action]({ monitor, operation }, ids);
 }

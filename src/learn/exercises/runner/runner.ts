@@ -214,7 +214,7 @@ export async function solveStepForLearner(
     await recordEvidenceForExerciseReport(app.monitor, topologyId);
     const options = { progressTitle: title, entry: { nodes: [], stepActions: [], describeOutcome } };
     return runOperation(app, topology, options, operation, (innerOperation) =>
-      performBuiltInStep(app.monitor, topologyId, builtInStep, innerOperation),
+      performBuiltInStep({ monitor: app.monitor, operation: innerOperation }, topologyId, builtInStep),
     );
   }
   if (step.actions && exerciseNotesOfKind(progress, 'ran', stepIndex).length === 0)

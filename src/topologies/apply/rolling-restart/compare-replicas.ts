@@ -2,7 +2,6 @@ import { readLogTail } from '../../../core/docker/containers/logs';
 import { parseMaskedLog } from '../../../core/known-passwords';
 import { writeFingerprint } from '../../../core/model/copies/running-copy';
 import { Failure } from '../../../core/model/failure';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { type InfoFields, parseServerFacts } from '../../../core/model/parse/info';
 import { MAX_LOG_LINES } from '../../../core/model/parse/parse-log';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -13,6 +12,7 @@ import { compareReplicaWithMaster, type ReplicaComparison } from '../../compare-
 import { queryInfo } from '../../nodes/keyspace';
 import { infoShowsPositionReached, streamPositionFromInfo } from '../../nodes/master-data';
 import { readNodeInfo } from '../../nodes/node-state';
+import type { Work } from '../../nodes/task';
 import { readConfigValues } from '../../servers/node-config';
 
 /** A replica does not have what its master has, so it must not take over. */
@@ -80,16 +80,13 @@ export class ReplicaComparer {
    */
   readonly #verifiedLoadKeys = new Set<string>();
 
-  constructor(
-    private readonly monitor: ServerAndContainerAccess,
-    private readonly operation: OperationContext,
-  ) {}
+  constructor(private readonly work: Work) {}
 
   /** @throws Failure, and connection errors */
   async recordWritesBeforeRestart(master: NodeSnapshot, replica: NodeSnapshot): Promise<void> {
     this.#writeFingerprintsBeforeRestart.set(
       replica.id,
-      writeFingerprint(await readNodeInfo(this.monitor, master, 'all')),
+      writeFingerprint(await readNodeInfo(this.work.monitor, master, 'all')),
     );
   }
 
@@ -100,7 +97,7 @@ export class ReplicaComparer {
    * @throws Failure, Cancelled, and connection errors
    */
   async compare(master: NodeSnapshot, replica: NodeSnapshot): Promise<ReplicaComparison> {
-    const { monitor, operation } = this;
+    const { monitor, operation } = this.work;
     const masterInfo = await readNodeInfo(monitor, master, 'all');
     const build = serverBuildOf(replica, await readNodeInfo(monitor, replica, 'server'));
     const hasOnlyLoadedData = await this.#hasOnlyLoadedData(master, replica, masterInfo);
@@ -112,7 +109,7 @@ export class ReplicaComparer {
       fingerprint === this.#writeFingerprintsBeforeRestart.get(replica.id);
     const loadKey = `${build} ${fingerprint}`;
     if (isDataUnchanged && this.#verifiedLoadKeys.has(loadKey)) return { kind: 'same' };
-    const comparison = await compareReplicaWithMaster(monitor, master, replica, operation);
+    const comparison = await compareReplicaWithMaster({ monitor, operation }, master, replica);
     if (isDataUnchanged && comparison.kind === 'same') this.#verifiedLoadKeys.add(loadKey);
     return comparison;
   }
@@ -123,7 +120,7 @@ export class ReplicaComparer {
     replica: NodeSnapshot,
     masterInfo: InfoFields,
   ): Promise<boolean> {
-    const { monitor, operation } = this;
+    const { monitor, operation } = this.work;
     let replicaInfo = await readNodeInfo(monitor, replica, 'all');
     if (replicaInfo.get('slave_read_only') !== '1') return false;
     for (const { id } of [master, replica]) {

@@ -55,7 +55,7 @@ export async function restartNodesOneByOne(
   const pendingIds = new Set(nodeIds);
   // An interrupted run may have restarted any of the others.
   const uncomparedIds = new Set(initialTopology.nodes.map(({ id }) => id));
-  const comparer = new ReplicaComparer(monitor, operation);
+  const comparer = new ReplicaComparer({ monitor, operation });
   const run: RestartRun = {
     ...rollout,
     pendingIds,

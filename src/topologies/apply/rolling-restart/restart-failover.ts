@@ -80,7 +80,7 @@ export async function failOverForRestart(
   await writeFailoverMarker(engine, master, to.name);
   const agreedPlan = plan.kind === 'failover' ? plan : undefined;
   try {
-    const outcome = await runFailover(monitor, topology.id, to.id, operation, agreedPlan, {
+    const outcome = await runFailover({ monitor, operation }, topology.id, to.id, agreedPlan, {
       checkBeforeSwitch: verifySuccessor,
     });
     await writeFailoverMarker(engine, master, '');

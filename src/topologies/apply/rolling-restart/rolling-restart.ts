@@ -105,7 +105,7 @@ async function recoverInterruptedRestart(task: Task<NodeProvisioner>): Promise<v
   await removeUnstartedHelpers(engine, trialContainerPurpose(topology.id));
   await resolveInterruptedReplacements(engine, task);
   const stoppedIds = stoppedNodes(await monitor.query(topology.id, { relist: true })).map(({ id }) => id);
-  if (stoppedIds.length > 0) await startNodes(monitor, stoppedIds, operation);
+  if (stoppedIds.length > 0) await startNodes({ monitor, operation }, stoppedIds);
   await finishInterruptedFailover(task, topology.id);
   await releaseHolds(task, topology.id);
 }

@@ -26,7 +26,7 @@ beforeEach(() => {
 });
 afterEach(async () => {
   activityLogs.dispose();
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 const lineOf = ({ what, details = [] }: Pick<ActivityEntry, 'what' | 'details'>): string =>

@@ -67,7 +67,7 @@ onServers('redis:7.0', (image) => {
     await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
     const old = node(t, (n) => observedRole(n) === 'master');
     await sentinelsAreHeard(t);
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     // If none of them wins the vote at once, they wait for twice the failover timeout.
     await eventually(() => words(failovers(t.id)[0]).some((w) => /complete/.test(w)), 80_000, 'complete');
     const killed = failovers(t.id);
@@ -95,20 +95,20 @@ onServers('redis:7.0', (image) => {
     );
     expect(promoted?.offsetMs).toBeGreaterThan(0);
 
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(t.id, 'healthy again', 60_000, (s) => topologyHealth(s).level === 'ok');
     expect(failovers(t.id).length).toBe(1);
     const curves = history.read(t.id);
     const replica = node(fixture.get(t.id), (n) => observedRole(n) === 'replica' && n.id !== old.id);
     expect(curves[replica.id]?.lagBytes?.at.length).toBeGreaterThan(5);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   }, 180_000);
 
   test('cluster: a killed master is one failover, as the nodes tell it', { tags: ['release'] }, async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
     await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
     const old = node(t, (n) => observedRole(n) === 'master');
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await eventually(
       () => words(failovers(t.id)[0]).some((w) => /5461 slots \(0–5460\)|slots/.test(w)),
       20_000,
@@ -123,7 +123,7 @@ onServers('redis:7.0', (image) => {
       /is master, epoch \d+$/,
       /→ .*: \d+ slots \(/,
     ]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });
 
@@ -148,9 +148,9 @@ test('events from the engine and the sentinels appear in the activity at once', 
     activityLogs.latest(t.id, 20).filter((e) => render(e.what) === `${replica.name} ${what}`).length;
   // The bound is for a machine that is not busy with other tests: the best of a few counts, and none may be lost.
   for (let round = 1; round <= 4; round++) {
-    await pauseNodes(fixture.monitor, [replica.id], work());
+    await pauseNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
     await eventually(() => told('paused')() === round, 3000, 'paused');
-    await unpauseNodes(fixture.monitor, [replica.id], work());
+    await unpauseNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
     await eventually(() => told('unpaused')() === round, 3000, 'unpaused');
   }
   expect(Math.min(...late)).toBeLessThan(300);
@@ -171,5 +171,5 @@ test('events from the engine and the sentinels appear in the activity at once', 
   expect(await listenersOf(sentinel)).toBe(1);
   fixture.monitor.setViewing('test', undefined);
   await expect.poll(() => listenersOf(sentinel)).toBe(0);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

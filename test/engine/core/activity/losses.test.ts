@@ -78,7 +78,10 @@ function startLedger(master: NodeSnapshot) {
 async function watched(shape: TopologyShape, image: string, changes = QUICK[shape]) {
   const created = await lab.create(await lab.spec(shape, image, changes));
   const { id } = created;
-  onTestFinished(() => removeTopology(lab.monitor, id, work()).then(() => {}), 60_000);
+  onTestFinished(
+    () => removeTopology({ monitor: lab.monitor, operation: work() }, id).then(() => {}),
+    60_000,
+  );
   lab.monitor.setViewing('test', id);
   const master = headOf(created);
   const replicas = replicasOf(created);

@@ -18,7 +18,7 @@ test('what happened to one topology is not in the activity of another that was s
   const role = (t: TopologySnapshot, wanted: string) => node(t, (n) => observedRole(n) === wanted);
   const [split, sound] = [await create(), await create()];
   const [old, replica] = [role(split, 'master'), role(sound, 'replica')];
-  await killNodes(fixture.monitor, [old.id, replica.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id, replica.id]);
   await fixture.run(role(split, 'replica'), 'REPLICAOF', 'NO', 'ONE');
   const chosen = [
     { node: old, topology: split },

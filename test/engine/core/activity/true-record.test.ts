@@ -162,7 +162,7 @@ testRows<[TopologyShape, number, number]>([
       return found.length > 0 ? [...found, JSON.stringify(moves), printed(entries())] : [];
     };
     await expect.poll(faults, { timeout: 20_000, interval: 1000 }).toEqual([]);
-    await removeTopology(lab.monitor, id, work());
+    await removeTopology({ monitor: lab.monitor, operation: work() }, id);
   },
   1_200_000,
 );

@@ -76,7 +76,7 @@ test('what windows write at the same time is kept, in one volume after the next 
   const later = await openWindow(topology.id);
   await see(later, topology, 'the last');
   expect(toldIn(later, topology).sort()).toEqual([...said, 'the last'].sort());
-  await removeTopology(fixture.monitor, topology.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   // A window can begin to write about the removal at any moment, and then takes its volume back.
   await Promise.all([...windows].map((app) => app.sessions.main.flush()));
   await expect.poll(() => volumesOf(topology), { timeout: 15_000 }).toEqual([]);
@@ -100,7 +100,7 @@ test('a write that is under way is awaited, and leaves no volume if its topology
   expect.soft(await volumesOf(topology)).toHaveLength(1);
 
   await beginWriting(text('the second'));
-  const removal = removeTopology(fixture.monitor, topology.id, work());
+  const removal = removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   // The window hears of the removal no sooner than its volume is created.
   relay.standStill(Promise.all([removal, setTimeout(1000)]));
   await removal;
@@ -178,7 +178,7 @@ test('a failover that several windows have watched is one entry', { tags: ['rele
     await expect.poll(subscribers).toBeGreaterThanOrEqual(apps.length);
   }
   const old = node(topology, (n) => observedRole(n) === 'master');
-  await killNodes(fixture.monitor, [old.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   for (const app of apps) await see(app, topology, `${old.name} → `);
   // Both windows store their version and read the other's, which must not become a second entry.
   // A window that opens before the end has the last steps as an entry of its own, until it reads the whole.

@@ -93,7 +93,7 @@ test('a cluster of twelve nodes is created, watched and failed over through one 
   );
   expect(nodes).toHaveLength(12);
   const [first] = nodes;
-  const { to } = await runFailover(fixture.monitor, cluster, first?.id, work());
+  const { to } = await runFailover({ monitor: fixture.monitor, operation: work() }, cluster, first?.id);
   await fixture.see(cluster, `${to} is master, and all nodes respond`, 20_000, (now) =>
     now.nodes.every((node) => (node.name === to ? observedRole(node) === 'master' : observedRole(node))),
   );

@@ -85,10 +85,9 @@ function watched(id: string) {
 /** Everything that an operation says or does to a topology in its life. */
 async function live(id: string, shape: TopologyShape, steps: ReturnType<typeof work>): Promise<void> {
   await runFailover(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: steps },
     id,
     shape === 'cluster' ? master(fixture.get(id), 0).id : undefined,
-    steps,
   );
   const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
   await addNodes(
@@ -107,7 +106,7 @@ async function live(id: string, shape: TopologyShape, steps: ReturnType<typeof w
   }
   // Trouble makes servers and us talk: a replica ends, and one forgets how to log in to its master.
   const [one, other] = fixture.get(id).nodes.filter((n) => observedRole(n) === 'replica');
-  if (one) await killNodes(fixture.monitor, [one.id], steps);
+  if (one) await killNodes({ monitor: fixture.monitor, operation: steps }, [one.id]);
   if (other) {
     await fixture.run(other, 'CONFIG', 'SET', 'masterauth', 'wrong-word-9');
     await fixture.run(other, 'CLIENT', 'KILL', 'TYPE', 'MASTER');
@@ -115,7 +114,7 @@ async function live(id: string, shape: TopologyShape, steps: ReturnType<typeof w
     await expect.poll(async () => String(await container.logs({ stdout: true }))).toContain('WRONGPASS');
     await fixture.monitor.queryNodes(id);
   }
-  if (one) await startNodes(fixture.monitor, [one.id], steps);
+  if (one) await startNodes({ monitor: fixture.monitor, operation: steps }, [one.id]);
 }
 
 const with32 = () => randomBytes(24).toString('base64url');
@@ -167,7 +166,7 @@ async function expectNoSecretEmitted(
   }
   await assertOwnFiles(id);
   await assertDetectsLeak(id, secrets, found);
-  await removeTopology(fixture.monitor, id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
 }
 
 test(

@@ -92,7 +92,12 @@ testRows<[Release, Partial<Spec> | undefined]>([
 
       await onKeys('DEL');
       const loading = work();
-      await restoreFrom(fixture.monitor, selectBackup(await backups(), name), id, loading, 0);
+      await restoreFrom(
+        { monitor: fixture.monitor, operation: loading },
+        selectBackup(await backups(), name),
+        id,
+        0,
+      );
       expect([pathOf(loading), await onKeys('GET')]).toEqual(['snapshots', values]);
 
       const saved = JSON.parse(formatTopologyFile(currentSpecOf(topology)));

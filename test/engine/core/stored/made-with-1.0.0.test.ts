@@ -96,9 +96,8 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
     const stopped = fixture.get(id);
     expect(stopped).toMatchObject({ name, origin: 'created', state: 'complete' });
     await startNodes(
-      monitor,
+      { monitor, operation: work() },
       stopped.nodes.map((n) => n.id),
-      work(),
     );
     const ready = await fixture.see(
       id,
@@ -118,7 +117,7 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
     expect(await keys()).toBeGreaterThanOrEqual(30);
 
     const successor = fixture.get(id).nodes.find((n) => observedRole(n) === 'replica');
-    await runFailover(monitor, id, successor?.id, work());
+    await runFailover({ monitor, operation: work() }, id, successor?.id);
     const master = fixture.get(id).nodes.find((n) => observedRole(n) === 'master');
     await addNodes(
       { monitor, operation: work() },
@@ -130,7 +129,7 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
     if (!backup) return;
     const saved = (await listBackups(await fixture.engine())).saved.find((one) => one.id === backup);
     if (!saved) throw new Error('the backup is not listed');
-    expect(await restoreBackup(monitor, saved, id, work())).toMatchObject({ keys: 30 });
+    expect(await restoreBackup({ monitor, operation: work() }, saved, id)).toMatchObject({ keys: 30 });
   },
   120_000,
 );

@@ -13,9 +13,8 @@ export async function diagnoseAt(address: string, password?: string): Promise<Di
   const operation = { signal: new AbortController().signal, step() {} };
   try {
     const survey = await surveyServersByAddress(
-      monitor,
+      { monitor, operation },
       { entry, logins: password ? [{ password }] : [] },
-      operation,
     );
     monitor.watch(survey);
     return await diagnoseTopology({ diagnostics }, survey.id);

@@ -159,13 +159,15 @@ test('a password that cannot be found has to be entered once, and is stored for 
 }, async () => {
   alone('locked', 'auth');
   const id = hand.node('locked').id;
-  await expect(tryAndSaveLogin(monitor, [id], { password: 'wrong' }, work())).rejects.toMatchObject({
+  await expect(
+    tryAndSaveLogin({ monitor, operation: work() }, [id], { password: 'wrong' }),
+  ).rejects.toMatchObject({
     why: expect.stringContaining('WRONGPASS'),
     remedies: ['enterPassword'],
   });
   alone('locked', 'auth');
   expect(hand.kept.size).toBe(0);
-  await tryAndSaveLogin(monitor, [id], { password: 'never told' }, work());
+  await tryAndSaveLogin({ monitor, operation: work() }, [id], { password: 'never told' });
   alone('locked');
   expect([...hand.kept.values()]).toContain('never told');
   const other = hand.newLab();
@@ -193,7 +195,7 @@ test('an admin user is found in the server’s start configuration, and another 
     await monitor.refresh();
     return hand.inShort(hand.of('users'))[0] === 'users auth';
   });
-  await tryAndSaveLogin(monitor, [id], { user: 'boss', password: 'told' }, work());
+  await tryAndSaveLogin({ monitor, operation: work() }, [id], { user: 'boss', password: 'told' });
   alone('users');
 });
 
@@ -307,7 +309,9 @@ test('a new container appears without a refresh, and a removed one disappears', 
 });
 
 test('removing a discovered topology is refused, and its container keeps running', async () => {
-  await expect(removeTopology(monitor, hand.of('orphan').id, work())).rejects.toBeInstanceOf(Failure);
+  await expect(removeTopology({ monitor, operation: work() }, hand.of('orphan').id)).rejects.toBeInstanceOf(
+    Failure,
+  );
   await sleep(100);
   expect(await hand.docker('inspect', '-f', '{{.State.Running}}', hand.name('orphan'))).toBe('true');
 });

@@ -105,7 +105,7 @@ test('a master and a replica with mutual TLS are discovered, fail over and pass 
     [6390, 'mutual'],
     [6390, 'mutual'],
   ]);
-  await runFailover(monitor, topology.id, hand.node('r').id, work());
+  await runFailover({ monitor, operation: work() }, topology.id, hand.node('r').id);
   await hand.until('it follows', async () => {
     await monitor.refresh();
     return hand.inShort(hand.of('m')).join() === 'm replica,r master';

@@ -27,7 +27,7 @@ test('a password belongs to the container for which it was typed, not to the nex
   timeout: 60_000,
 }, async () => {
   const first = await startLocked('one');
-  await tryAndSaveLogin(monitor, [first.id], { password: 'one' }, work());
+  await tryAndSaveLogin({ monitor, operation: work() }, [first.id], { password: 'one' });
   expect([...hand.kept.values()]).toContain('one');
   await hand.docker('rm', '-f', hand.name('locked'));
   await monitor.refresh();

@@ -309,14 +309,14 @@ test('a node that was started with a copy of its master’s nodes.conf gets an i
   const copy = fixture.get(id).nodes.find((n) => one && masterOf(n, fixture.get(id))?.id === one.id);
   if (!one || !copy) throw new Error('a master and its replica');
   await say(one, 'SET', keyOf(one), 'kept');
-  await stopNodes(fixture.monitor, [copy.id], work());
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, [copy.id]);
   const engine = await fixture.engine();
   const file = await readContainerFile(engine, requireContainer(one).id, '/data/nodes.conf');
   const owner = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
   await writeContainerFiles(engine, requireContainer(copy).id, '/data', [
     { path: 'nodes.conf', content: String(file), ...owner },
   ]);
-  await startNodes(fixture.monitor, [copy.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [copy.id]);
   await fixture.see(id, 'it is another master', 20_000, (t) => masters().length === 4 && t);
   const twins = (await repairer.wrong(id)).filter((f) => f.rule === 'same-node-id');
   expect(twins.map((f) => [...f.nodes].sort())).toEqual([[one.id, copy.id].sort()]);
@@ -339,7 +339,7 @@ test('most masters are lost: replicas take over, and slots of a silent owner are
 }, async () => {
   const [one, two] = masters();
   if (!one || !two) throw new Error('masters');
-  await killNodes(fixture.monitor, [one.id, two.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [one.id, two.id]);
   await fixture.see(
     id,
     'they are gone',
@@ -354,6 +354,6 @@ test('most masters are lost: replicas take over, and slots of a silent owner are
   expect(plan.steps.map((s) => s.kind)).toEqual(['takeOver', 'takeOver']);
   expect(plan.costs.map((t) => render(t)).join()).toContain('TAKEOVER: no vote takes place');
   await repairer.repair(id, repair);
-  await startNodes(fixture.monitor, [one.id, two.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [one.id, two.id]);
   await well();
 });

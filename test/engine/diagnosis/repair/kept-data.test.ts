@@ -26,7 +26,9 @@ test('a container that was started with --rm is neither recreated, restarted nor
   const deleted = /was started with --rm/;
   const repair = { kind: 'recreateWithVolume', nodes: [node.id] } as const;
   await expect(repairer.repair(topology.id, repair)).rejects.toThrow(deleted);
-  await expect(restartNodes(hand.monitor, [node.id], work())).rejects.toThrow(deleted);
+  await expect(restartNodes({ monitor: hand.monitor, operation: work() }, [node.id])).rejects.toThrow(
+    deleted,
+  );
   await expect(planDrillOrThrow(hand.monitor, topology, node, 'restart')).rejects.toThrow(deleted);
   expect(await describeAutoRemovedContainers(hand.monitor, [node])).toMatchObject([
     { args: [hand.name('temporary')] },

@@ -52,7 +52,8 @@ testRows([forRelease([0]), [250], forRelease([600])])(
     await new Promise((r) => setTimeout(r, 2000));
     await fixture.monitor.refresh();
     expect(fixture.get(id).nodes.map((n) => n.name)).toEqual(names);
-    if (master().container?.state !== 'running') await startNodes(fixture.monitor, [master().id], work());
+    if (master().container?.state !== 'running')
+      await startNodes({ monitor: fixture.monitor, operation: work() }, [master().id]);
     await fixture.see(id, 'it responds', 20_000, (t) => t.nodes[0]?.answer.kind === 'data');
     expect(await fixture.run(master(), 'GET', 'k')).toBe('v');
     await repairer.repair(id, { kind: 'recreateWithVolume', nodes: [master().id] });

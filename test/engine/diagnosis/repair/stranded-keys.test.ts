@@ -27,7 +27,7 @@ async function onCluster(
   run: (t: TopologySnapshot) => Promise<void>,
 ): Promise<void> {
   const t = await fixture.create(await fixture.spec('cluster', image, changes));
-  await run(t).finally(() => removeTopology(fixture.monitor, t.id, work()));
+  await run(t).finally(() => removeTopology({ monitor: fixture.monitor, operation: work() }, t.id));
 }
 
 /** Has the replica of a master replace it, and waits until all nodes know. @returns that replica */

@@ -16,7 +16,7 @@ test('a repair says which nodes it will start, and afterwards what it did, in th
   const { id, nodes } = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const master = nodes[0]?.name ?? '';
   const app = createHeadlessApplication(fixture.monitor, 'here', '1.1.0');
-  await stopNodes(fixture.monitor, [nodes[0]?.id ?? ''], work());
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, [nodes[0]?.id ?? '']);
   const lost = evaluateRulesWithoutDelay(
     (await fixture.monitor.queryNodes(id)) ?? fixture.get(id),
     fixture.monitor.now(),

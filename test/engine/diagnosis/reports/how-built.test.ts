@@ -88,9 +88,14 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
     await removeTopologyResources(await fixture.engine(), original.id);
     await fixture.monitor.relist();
 
-    const { id } = await createTopology(fixture.monitor, spec, { password }, work(), {
-      leavesNodesUnconnected: true,
-    });
+    const { id } = await createTopology(
+      { monitor: fixture.monitor, operation: work() },
+      spec,
+      { password },
+      {
+        leavesNodesUnconnected: true,
+      },
+    );
     fixture.adopt(id);
     await pollTopology(fixture.monitor, id);
     const fresh = fixture.get(id);
@@ -103,7 +108,7 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
     blanks.set('<password>', (await fixture.monitor.credentials.secretsOf(id)).users?.sentinel ?? IN_HEX);
     await follow(markdown, fresh, blanks);
 
-    await waitUntilTopologyVerified(fixture.monitor, id, PATIENCE.timeout, work());
+    await waitUntilTopologyVerified({ monitor: fixture.monitor, operation: work() }, id, PATIENCE.timeout);
     await expect
       .poll(async () => (await diagnoseTopology(app, id)).health, PATIENCE)
       .toMatchObject({ level: 'ok' });
@@ -121,7 +126,7 @@ test('a timeout with two masters names the check as failed', { tags: ['release']
     'NO',
     'ONE',
   );
-  await expect(waitUntilTopologyVerified(fixture.monitor, topology.id, 0, work())).rejects.toThrow(
-    'Check failed: Exactly one node is master',
-  );
+  await expect(
+    waitUntilTopologyVerified({ monitor: fixture.monitor, operation: work() }, topology.id, 0),
+  ).rejects.toThrow('Check failed: Exactly one node is master');
 });

@@ -51,7 +51,7 @@ test('after a failover, a Sentinel client is seen on the new master, and one wit
   try {
     await observer.start();
     const at = Date.now();
-    await runFailover(fixture.monitor, t.id, plan.to.id, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, t.id, plan.to.id);
     // On a busy machine, programs pause by themselves, so it takes longer until a break is unusual.
     const isGone = () => named(observer.impactsSince(at), 'ioredis-fixed')?.outcome === 'gone';
     await expect.poll(isGone, { timeout: 30_000 }).toBe(true);

@@ -14,12 +14,11 @@ const mb = (n: number): string => String(n * 2 ** 20);
 
 async function crashAndStart(): Promise<void> {
   await killNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     fixture.dataNodes.map(({ id }) => id),
-    work(),
   );
   await fixture.startAll(fixture.id);
-  await waitUntilTopologyVerified(fixture.monitor, fixture.id, 30_000, work());
+  await waitUntilTopologyVerified({ monitor: fixture.monitor, operation: work() }, fixture.id, 30_000);
 }
 
 test('an edited file changes size and settings, for good and in every window', {

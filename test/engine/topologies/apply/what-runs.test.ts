@@ -179,9 +179,9 @@ test('after an interrupted change, a failover to a replica that has rejected a w
   await expect(fixture.apply(only({ image: 'redis:8.0' }), canceling)).rejects.toThrow(Cancelled);
   for (const command of [...CONDITIONAL, ['WAIT', '1', '2000']])
     await fixture.run(fixture.master(fixture.id), ...command);
-  await expect(runFailover(fixture.monitor, fixture.id, undefined, work())).rejects.toThrow(
-    /would lose those writes.*"order"/,
-  );
+  await expect(
+    runFailover({ monitor: fixture.monitor, operation: work() }, fixture.id, undefined),
+  ).rejects.toThrow(/would lose those writes.*"order"/);
 });
 
 test('a replica that differs after its restart copies its master anew before it takes over', {
@@ -209,7 +209,7 @@ test(
     await fixture.begin('replication', 'redis:7.0', { replicas: 1, extraConfig: ['replica-read-only no'] });
     const master = fixture.master(fixture.id);
     const compare = (): Promise<unknown> =>
-      compareReplicaWithMaster(fixture.monitor, master, replica(), work());
+      compareReplicaWithMaster({ monitor: fixture.monitor, operation: work() }, master, replica());
     const cases: [made: string, spoiled: string][] = [
       ['SET k a', 'SET k b'],
       ['SET k a', 'DEL k'],

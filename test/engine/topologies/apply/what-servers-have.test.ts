@@ -21,9 +21,9 @@ const RESTART = only({ extraConfig: ['databases 20'] });
 
 async function stopAndStart(): Promise<void> {
   const ids = fixture.dataNodes.map(({ id }) => id);
-  await stopNodes(fixture.monitor, ids, work(), { lossAcceptedNodeIds: ids });
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, ids, { lossAcceptedNodeIds: ids });
   await fixture.startAll(fixture.id);
-  await waitUntilTopologyVerified(fixture.monitor, fixture.id, 30_000, work());
+  await waitUntilTopologyVerified({ monitor: fixture.monitor, operation: work() }, fixture.id, 30_000);
 }
 
 const keyCounts = (): Promise<unknown[]> =>
@@ -76,7 +76,7 @@ test('a copy gets the settings and users that were set by hand, and names the re
   const copy = await (
     await proposeClone(fixture.app, source, { wantedSpec: wanted, name: `${source.name}-2` })
   ).run(work());
-  onTestFinished(() => removeTopology(fixture.monitor, copy.id, work()));
+  onTestFinished(() => removeTopology({ monitor: fixture.monitor, operation: work() }, copy.id));
   expect(said(copy.remarks)).toContain('copied too: notify-keyspace-events, user shop.');
   expect(said(copy.remarks)).toContain('not copied: maxmemory.');
   for (const node of fixture.get(copy.id).nodes) {

@@ -51,7 +51,7 @@ test('a cluster that is saved while a client writes has all shards at one moment
   writing = false;
   await writer;
 
-  await restoreBackup(fixture.monitor, backup, topology.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, topology.id);
   const [a, b] = [Number(await one.run(['GET', 'b'])), Number(await other.run(['GET', 'c']))];
   expect([a, a - 1]).toContain(b);
   expect(a).toBeLessThan(last - 1);
@@ -88,16 +88,22 @@ test('a backup or restore that is canceled, killed or refused halfway leaves the
   ]);
   const now = await contents(fixture, topology);
   await expect(
-    restoreBackup(fixture.monitor, backup, topology.id, cancelledAt('Restoring keys')),
+    restoreBackup(
+      { monitor: fixture.monitor, operation: cancelledAt('Restoring keys') },
+      backup,
+      topology.id,
+    ),
   ).rejects.toThrow(Cancelled);
   expect(await contents(fixture, topology)).toEqual(now);
   expect(await savedVolumes(engine, topology.name)).toHaveLength(2);
 
   // One key is larger than the memory that the server may take.
   await fixture.run(at, 'CONFIG', 'SET', 'maxmemory', '10mb');
-  const refused = await restoreBackup(fixture.monitor, backup, topology.id, work()).catch(
-    (error: unknown) => error,
-  );
+  const refused = await restoreBackup(
+    { monitor: fixture.monitor, operation: work() },
+    backup,
+    topology.id,
+  ).catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(Failure);
   expect(await contents(fixture, topology)).toEqual(now);
   await fixture.run(at, 'CONFIG', 'SET', 'maxmemory', '0');
@@ -117,14 +123,18 @@ test('a backup or restore that is canceled, killed or refused halfway leaves the
   };
   // Undoing a second attempt only brings back the incomplete data.
   await expect(
-    restoreBackup(fixture.monitor, backup, topology.id, cancelledAt('Restoring keys')),
+    restoreBackup(
+      { monitor: fixture.monitor, operation: cancelledAt('Restoring keys') },
+      backup,
+      topology.id,
+    ),
   ).rejects.toThrow(Cancelled);
   const [finding] = await unfinished();
   expect(finding?.remedy.kind === 'advice' && render(finding.remedy.text)).toContain(`"${kept?.name}"`);
   await fixture.run(at, 'SET', 'written since', 'kept');
   const interim = await contents(fixture, topology);
   if (kept) {
-    await restoreBackup(fixture.monitor, kept, topology.id, work());
+    await restoreBackup({ monitor: fixture.monitor, operation: work() }, kept, topology.id);
     await deleteBackup(engine, kept.id);
   }
   expect(await contents(fixture, topology)).toEqual(now);
@@ -134,7 +144,7 @@ test('a backup or restore that is canceled, killed or refused halfway leaves the
   );
   expect(since).toHaveLength(1);
   for (const one of since) {
-    await restoreBackup(fixture.monitor, one, topology.id, work());
+    await restoreBackup({ monitor: fixture.monitor, operation: work() }, one, topology.id);
     await deleteBackup(engine, one.id);
   }
   expect(await contents(fixture, topology)).toEqual(interim);
@@ -204,16 +214,16 @@ test('a backup from a newer server is refused by an older one, which keeps its d
     newer.id,
     `${newer.name} newer`,
   );
-  await expect(restoreBackup(fixture.monitor, backup, older.id, work())).rejects.toThrow(
-    'could not be loaded by the image',
-  );
+  await expect(
+    restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, older.id),
+  ).rejects.toThrow('could not be loaded by the image');
   expect([...(await contents(fixture, older)).keys()]).toContain('b');
   const upward = await createBackup(
     { monitor: fixture.monitor, operation: work() },
     older.id,
     `${older.name} older`,
   );
-  await restoreBackup(fixture.monitor, upward, newer.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, upward, newer.id);
   expect([...(await contents(fixture, newer)).keys()]).toContain('b');
   expect(totalBackupKeys(upward)).toBeGreaterThan(0);
   for (const { id } of [backup, upward]) await deleteBackup(await fixture.engine(), id);

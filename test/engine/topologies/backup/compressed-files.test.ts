@@ -83,7 +83,9 @@ test('a text that begins like a compressed file is no data', async () => {
 test('an import or a seed needs Valkey 9.2, and says so before it changes anything', async () => {
   const data = await findImportData([saved(await compress(snapshot, 'lz4'))]);
   const refusal = 'dump.rdb is compressed in a way that only Valkey 9.2 or later can load';
-  await expect(importData(fixture.monitor, data, topology.id, work())).rejects.toThrow(refusal);
+  await expect(
+    importData({ monitor: fixture.monitor, operation: work() }, data, topology.id),
+  ).rejects.toThrow(refusal);
   await expect(
     tryLoadSeedDirectly({ monitor: fixture.monitor, operation: work() }, data, topology.id),
   ).rejects.toThrow(refusal);

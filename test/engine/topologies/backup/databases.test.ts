@@ -26,7 +26,7 @@ test('every key is restored into its own database', { tags: ['core'] }, async ()
   );
   for (const db of databases) await inDatabase(db, 'MSET', 'shared', 'changed', 'added', 'later');
 
-  await restoreBackup(fixture.monitor, backup, topology.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, topology.id);
 
   for (const db of databases) {
     expect(await inDatabase(db, 'MGET', 'shared', `only:${db}`)).toEqual([db, db]);

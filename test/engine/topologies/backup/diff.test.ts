@@ -91,7 +91,10 @@ test('the backup of one shard is compared with its slots only, and does not repl
   // The slots of b and f are in the first shard, that of c is in the second, and those of a and d are in the third.
   await stage.send(['SET', 'a', '1'], ['SET', 'b', '1'], ['SET', 'c', '1']);
   const first = node(stage.topology, ({ index }) => index === 0);
-  const backup = await backUpNode(fixture.monitor, stage.topology, first, work());
+  const backup = await backUpNode(
+    { monitor: fixture.monitor, topology: stage.topology, operation: work() },
+    first,
+  );
   expect([backup, await stage.backUp()].map(isSingleShardBackup)).toEqual([true, false]);
   await stage.send(['DEL', 'b'], ['SET', 'f', '1'], ['SET', 'd', '1']);
   expect(listed(await stage.diff(backup))).toEqual(['onlyInBackup b', 'onlyInTopology f']);

@@ -75,11 +75,15 @@ test('a restore protects the keys that were protected, or says that it could not
   for (const db of [0, 3]) await inDatabase(db, `'MSET', 'vip${db}', 1, 'plain', 2`);
   const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
   simulateBless(true);
-  await restoreBackup(fixture.monitor, backup, t.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id);
   for (const db of [0, 3]) expect(await inDatabase(db, "'SMEMBERS', '{b}blessed'")).toEqual([`vip${db}`]);
 
   simulateBless(false);
-  const { keys, remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, work());
+  const { keys, remarks = [] } = await restoreBackup(
+    { monitor: fixture.monitor, operation: work() },
+    backup,
+    t.id,
+  );
   expect(keys).toBe(4);
   expect(remarks.map((remark) => render(remark))).toEqual([expect.stringMatching(LOST)]);
 });

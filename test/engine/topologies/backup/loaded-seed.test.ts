@@ -98,9 +98,8 @@ testRows<[TopologyShape, string, string, number, Partial<Spec>]>([
     // The master alone, so that no replica makes up for its files.
     const master = fixture.master(t.id);
     await killNodes(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       t.nodes.map(({ id }) => id),
-      work(),
     );
     docker('start', requireContainer(master).id);
     await expect
@@ -119,9 +118,8 @@ test('expired keys are counted, and without persistence a crash leaves nothing',
   expect([way, summary]).toEqual(['snapshots', `Imported ${t.name}.rdb: 1 key; 1 more had expired`]);
   expect(await valuesOn(t)).toEqual(['value', 'value']);
   await killNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     t.nodes.map(({ id }) => id),
-    work(),
   );
   await fixture.startAll(t.id);
   await waitUntilTopologyReady(fixture.app, fixture.get(t.id), work());

@@ -93,7 +93,7 @@ async function prepared(
     master: fixture.master(t.id),
     replica: node(t, (n) => observedRole(n) === 'replica'),
     restore: (operation = work()): Promise<RestoreOutcome> =>
-      restoreBackup(fixture.monitor, backup, t.id, operation),
+      restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id),
     // A failed toEqual would print megabytes.
     isRestored: async (): Promise<boolean> =>
       isDeepStrictEqual(await contents(fixture, (await pollTopology(fixture.monitor, t.id)) ?? t), saved),
@@ -106,9 +106,8 @@ async function prepared(
 
 async function crashAndStart({ id, nodes }: TopologySnapshot): Promise<void> {
   await killNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     nodes.map((n) => n.id),
-    work(),
   );
   await fixture.startAll(id);
   await waitUntilTopologyReady(fixture.app, fixture.get(id), work());
@@ -212,7 +211,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     await fixture.run(fixture.master(from.id), 'EVAL', script, '0');
     const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, from.id, from.name);
     const operation = work();
-    const { keys, expired } = await restoreBackup(fixture.monitor, backup, to.id, operation, 0);
+    const { keys, expired } = await restoreBackup({ monitor: fixture.monitor, operation }, backup, to.id, 0);
     expect([pathOf(operation), keys + expired]).toEqual(['snapshots', 6001]);
   });
 });
@@ -238,7 +237,10 @@ describe('keys are copied instead', { tags: ['release'], timeout: 240_000 }, () 
     const { backup, keys } = await prepared();
     const { id } = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
     const operation = work();
-    expect(await restoreBackup(fixture.monitor, backup, id, operation)).toEqual({ keys, expired: 0 });
+    expect(await restoreBackup({ monitor: fixture.monitor, operation }, backup, id)).toEqual({
+      keys,
+      expired: 0,
+    });
     expect(pathOf(operation)).toBe('keys');
   });
 });
@@ -260,14 +262,17 @@ describe('large values', { timeout: 240_000 }, () => {
     onTestFinished(() => spy.mockRestore());
 
     const operation = work();
-    const restored = await restoreBackup(fixture.monitor, backup, t.id, operation, Infinity);
+    const restored = await restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id, Infinity);
     expect([restored, pathOf(operation)]).toEqual([{ keys: 3, expired: 0 }, 'keys']);
     expect([cli(master, 'DEBUG DIGEST'), await run(master, 'PEXPIRETIME first')]).toEqual([digest, 4e12]);
     const replies = spy.mock.settledResults.flatMap(({ value }) => [value].flat(2)).filter(Buffer.isBuffer);
     expect(replies.reduce((most, { length }) => Math.max(most, length), 0)).toBe(MB);
 
     // What was read to prove that reading works must not get into the snapshot.
-    expect(await restoreBackup(fixture.monitor, backup, t.id, work(), 0)).toEqual({ keys: 3, expired: 0 });
+    expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id, 0)).toEqual({
+      keys: 3,
+      expired: 0,
+    });
     expect(cli(master, 'DEBUG DIGEST')).toBe(digest);
   });
 });
@@ -306,7 +311,10 @@ describe('the check', { timeout: 240_000 }, () => {
 
     const { id } = await create('replication', 'redis:8.0', { extraConfig: ['rdbchecksum no'] });
     const unverified = work();
-    expect(await restoreBackup(fixture.monitor, backup, id, unverified)).toEqual({ keys, expired: 0 });
+    expect(await restoreBackup({ monitor: fixture.monitor, operation: unverified }, backup, id)).toEqual({
+      keys,
+      expired: 0,
+    });
     expect(compares(unverified)).toBe(true);
   });
 
@@ -324,7 +332,7 @@ describe('the check', { timeout: 240_000 }, () => {
       `${t.name} fields`,
     );
     const operation = atStep('Checking', () => asNewUser(master, 'HSET fields b 2'));
-    const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, operation, 0);
+    const { remarks = [] } = await restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id, 0);
     expect(pathOf(operation)).toBe('snapshots, compared by key');
     expect(remarks.map((one) => render(one)).join()).toContain('1 key differs');
     expect(await safetyBackups()).toHaveLength(1);
@@ -368,7 +376,8 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     expect(evaluateRulesWithoutDelay(fixture.get(t.id), Date.now()).map(({ rule }) => rule)).toContain(
       'unfinished-restore',
     );
-    for (const kept of await safetyBackups()) await restoreBackup(fixture.monitor, kept, t.id, work());
+    for (const kept of await safetyBackups())
+      await restoreBackup({ monitor: fixture.monitor, operation: work() }, kept, t.id);
     expect(await run(master, 'KEYS *')).toEqual(['previous']);
   });
 
@@ -384,7 +393,7 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     expect(failure instanceof Failure && failure.next && render(failure.next)).toContain(kept.name);
     await fixture.startAll(t.id);
     await waitUntilTopologyReady(fixture.app, fixture.get(t.id), work());
-    await restoreBackup(fixture.monitor, kept, t.id, work());
+    await restoreBackup({ monitor: fixture.monitor, operation: work() }, kept, t.id);
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
   });
 

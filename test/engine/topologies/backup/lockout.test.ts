@@ -135,10 +135,9 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       });
 
       const restored = await restoreBackup(
-        fixture.monitor,
+        { monitor: fixture.monitor, operation },
         backup,
         t.id,
-        operation,
         path === 'keys' ? 1e9 : 0,
       );
       expect([restored, pathOf(operation)]).toEqual([{ keys: 1002, expired: 0 }, path]);
@@ -168,7 +167,9 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
         if (typeof (await client.batch([['INCR', '{b}count']], 30_000))[0] === 'number') acknowledged++;
     })();
     const operation = work((step, cancel) => step.startsWith('Checking keys') && cancel());
-    await expect(restoreBackup(fixture.monitor, backup, t.id, operation)).rejects.toThrow(Cancelled);
+    await expect(restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id)).rejects.toThrow(
+      Cancelled,
+    );
     isWriting = false;
     await writer;
     expect(await run(master, 'INCR {b}count')).toBe(acknowledged + 1);
@@ -205,7 +206,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       await run(one, 'ACL SETUSER default +config|rewrite');
       await expect.poll(() => run(one, 'CONFIG REWRITE')).toBe('OK');
     }
-    await killNodes(fixture.monitor, [replica.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
     expect(await open()).toContain('the data may be incomplete');
     expect(await open()).toBe('');
     await bringUpTopology(fixture.app, requireTopologyExists(t.spec), work());
@@ -298,14 +299,21 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
   }, async () => {
     const { t, backup, master } = await prepared('replication', 'redis:8.0');
     await run(master, 'ACL SETUSER default -acl|setuser');
-    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(
-      LossNotAcceptedFailure,
-    );
+    await expect(
+      restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id),
+    ).rejects.toThrow(LossNotAcceptedFailure);
     expect(await run(master, 'GET {b}count')).toBe('0');
-    const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, {
-      ...work(),
-      acceptLoss: true,
-    });
+    const { remarks = [] } = await restoreBackup(
+      {
+        monitor: fixture.monitor,
+        operation: {
+          ...work(),
+          acceptLoss: true,
+        },
+      },
+      backup,
+      t.id,
+    );
     expect(remarks.map((one) => render(one)).join()).toContain('cannot be locked out');
     expect(await run(master, 'GET {b}count')).toBe('1000');
   });

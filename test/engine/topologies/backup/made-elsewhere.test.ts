@@ -49,10 +49,10 @@ test('a cluster from docker run can redirect clients to this machine and back, a
   const { id } = hand.of(`n${first}`);
 
   // Nothing can be written where there is no file: said, not refused.
-  const forgetful = await setAnnouncedEndpoints(monitor, id, 'host', work());
+  const forgetful = await setAnnouncedEndpoints({ monitor, operation: work() }, id, 'host');
   expect(forgetful).toHaveLength(3);
   expect(announcedClientLocation(hand.of(`n${first}`))).toBe('host');
-  await setAnnouncedEndpoints(monitor, id, 'containers', work());
+  await setAnnouncedEndpoints({ monitor, operation: work() }, id, 'containers');
   expect(announcedClientLocation(hand.of(`n${first}`))).toBe('containers');
 
   const backup = await createBackup({ monitor, operation: work() }, id, `${hand.prefix} by hand`);
@@ -61,7 +61,7 @@ test('a cluster from docker run can redirect clients to this machine and back, a
     'cannot be recreated',
   );
   await cli('-c', 'SET', 'key:7', 'changed');
-  expect(await restoreBackup(monitor, backup, id, work())).toEqual({ keys: 30, expired: 0 });
+  expect(await restoreBackup({ monitor, operation: work() }, backup, id)).toEqual({ keys: 30, expired: 0 });
   expect(await cli('-c', 'GET', 'key:7')).toBe('7');
   await deleteBackup(await monitor.connect(), backup.id);
 });

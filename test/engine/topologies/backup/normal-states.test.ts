@@ -35,7 +35,7 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
     const backup = await backUp(t);
     expect(totalBackupKeys(backup)).toBeLessThan(20_000);
 
-    const restored = await restoreBackup(fixture.monitor, backup, t.id, work());
+    const restored = await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id);
 
     expect(restored.expired).toBe(0);
     expect(restored.keys).toBeGreaterThan(0.9 * totalBackupKeys(backup));
@@ -44,9 +44,9 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
     expect(await savedVolumes(await fixture.engine(), t.name)).toHaveLength(2);
 
     await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '15mb');
-    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(
-      LossNotAcceptedFailure,
-    );
+    await expect(
+      restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id),
+    ).rejects.toThrow(LossNotAcceptedFailure);
   },
 );
 

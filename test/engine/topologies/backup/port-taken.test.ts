@@ -32,7 +32,10 @@ test('another server on the port of the temporary one is not mistaken for the ba
   onTestFinished(() => void ports.splice(0));
   await fixture.run(stranger, 'CONFIG', 'RESETSTAT');
 
-  expect(await restoreBackup(fixture.monitor, backup, t.id, work())).toEqual({ keys: 100, expired: 0 });
+  expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id)).toEqual({
+    keys: 100,
+    expired: 0,
+  });
   expect(ports.length).toBeLessThan(attempts);
   expect(await fixture.run(stranger, 'INFO', 'commandstats')).not.toContain('cmdstat_auth');
   await keepsAll(t);

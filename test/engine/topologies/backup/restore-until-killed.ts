@@ -17,7 +17,11 @@ async function main(): Promise<void> {
   const wanted = backups.find(({ id }) => id === savedId);
   if (!wanted) throw new Error(`nothing is saved as ${savedId}`);
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
-  await restoreBackup(monitor, wanted, topologyId, { signal: new AbortController().signal, step });
+  await restoreBackup(
+    { monitor, operation: { signal: new AbortController().signal, step } },
+    wanted,
+    topologyId,
+  );
 }
 
 void main();

@@ -52,7 +52,11 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
       ['SET', 'new', 'key'],
     ]);
     for (const master of mastersOf(topology)) await fixture.run(master, 'FUNCTION', 'FLUSH');
-    const restored = await restoreBackup(fixture.monitor, backup, topology.id, work());
+    const restored = await restoreBackup(
+      { monitor: fixture.monitor, operation: work() },
+      backup,
+      topology.id,
+    );
     expect(restored).toEqual({ keys: totalBackupKeys(backup), expired: 0 });
     expect(await contents(fixture, topology)).toEqual(before);
 
@@ -68,7 +72,7 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
     expect(await contents(fixture, fixture.get(anew.id))).toEqual(before);
 
     // Removing a topology keeps what was saved of it.
-    await removeTopology(fixture.monitor, topology.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
     const { saved: kept } = await listBackups(await fixture.engine());
     expect(kept.find(({ id }) => id === backup.id)).toEqual(backup);
     await deleteBackup(await fixture.engine(), backup.id);

@@ -12,7 +12,7 @@ const keys = (at: NodeSnapshot) => fixture.run(at, 'KEYS', 'k:*');
 const restored = async (t: TopologySnapshot): Promise<void> => {
   const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, `${t.name} s`);
   await fixture.run(headOf(t), 'DEL', 'k:1');
-  await restoreBackup(fixture.monitor, backup, t.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id);
   await deleteBackup(await fixture.engine(), backup.id);
 };
 

@@ -31,7 +31,7 @@ testRows<[TopologyShape, string, 'password' | 'users']>([
     );
     const copied = await runCopiedCode(clients, topology.id, { [PASSWORD_VARIABLE]: login.password });
     for (const code of copied) expect(code).not.toContain(login.password);
-    await removeTopology(fixture.monitor, topology.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   },
   120_000,
 );

@@ -30,7 +30,8 @@ export async function runCopiedCode(
 
   // Debian's redis-py is too old for address maps, so a cluster's nodes announce themselves with this machine's
   // address.
-  if (shape === 'cluster') await setAnnouncedEndpoints(fixture.monitor, topologyId, 'host', work());
+  if (shape === 'cluster')
+    await setAnnouncedEndpoints({ monitor: fixture.monitor, operation: work() }, topologyId, 'host');
   const info = buildConnectionInfo(fixture.get(topologyId), 'host', true);
   const py = redisPyCode(info);
   expect(await runProgram(PYTHON, [scratch.file(`${shape}.py`, py)], { env })).toBe('hello\n');

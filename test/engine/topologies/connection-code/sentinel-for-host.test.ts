@@ -63,7 +63,7 @@ test.each([
     };
 
     const first = await allWriteToMaster('at first');
-    await runFailover(fixture.monitor, id, undefined, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, id, undefined);
     const second = await allWriteToMaster('after the failover');
     expect(second.name).not.toBe(first.name);
     await killContainer(engine, requireContainer(second).id, 'SIGKILL');

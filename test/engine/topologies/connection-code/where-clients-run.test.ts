@@ -22,7 +22,7 @@ onServers('redis:8.0', (image) => {
     timeout: 300_000,
   }, async () => {
     const { id } = await fixture.create(await fixture.spec('cluster', image));
-    await setAnnouncedEndpoints(fixture.monitor, id, 'host', work());
+    await setAnnouncedEndpoints({ monitor: fixture.monitor, operation: work() }, id, 'host');
     const topology = fixture.get(id);
     expect(announcedClientLocation(topology)).toBe('host');
     const port = topology.nodes[0]?.port ?? 0;
@@ -30,7 +30,10 @@ onServers('redis:8.0', (image) => {
     const node = () => runProgram('node', [scratch.file('ioredis.mjs', PROGRAMS.ioredis(port, keysFile))]);
 
     const [first] = topology.nodes.filter((n) => observedRole(n) === 'replica');
-    const [written] = await Promise.all([node(), runFailover(fixture.monitor, id, first?.id, work())]);
+    const [written] = await Promise.all([
+      node(),
+      runFailover({ monitor: fixture.monitor, operation: work() }, id, first?.id),
+    ]);
     expect(written.trim()).toBe('16384');
 
     const python = await runProgram(PYTHON, ['-c', PROGRAMS.redisPy(port, keysFile)]);
@@ -45,9 +48,9 @@ onServers('redis:8.0', (image) => {
     const wanted = new Set(keys.map((k) => `cli-${k}`));
     expect(got.split('\n').filter((line) => wanted.has(line))).toHaveLength(16384);
 
-    await setAnnouncedEndpoints(fixture.monitor, id, 'containers', work());
+    await setAnnouncedEndpoints({ monitor: fixture.monitor, operation: work() }, id, 'containers');
     expect(announcedClientLocation(fixture.get(id))).toBe('containers');
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
 });
 
@@ -85,12 +88,12 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
             moves,
             { method: 'keyByKey' },
           );
-          await runFailover(fixture.monitor, id, replicas[i]?.id, work());
+          await runFailover({ monitor: fixture.monitor, operation: work() }, id, replicas[i]?.id);
         })(),
       ]);
       expect(right.trim()).toBe('16384');
     }
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   },
   300_000,
 );

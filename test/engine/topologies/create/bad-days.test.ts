@@ -46,7 +46,9 @@ describe('cancelled at any step, nothing is left', () => {
   ])('%s at “%s”', async (shape, at) => {
     const spec = await fixture.spec(shape, 'redis:8.0');
     const w = work((step, cancel) => step.includes(at) && cancel());
-    await expect(createTopology(fixture.monitor, spec, {}, w)).rejects.toBeInstanceOf(Cancelled);
+    await expect(createTopology({ monitor: fixture.monitor, operation: w }, spec, {})).rejects.toBeInstanceOf(
+      Cancelled,
+    );
     expect(await fixture.leftovers(spec.name)).toEqual([]);
     expect(fixture.monitor.store.topologies.map((t) => t.name)).not.toContain(spec.name);
   });
@@ -78,7 +80,9 @@ describe('cancelled at any step, nothing is left', () => {
 describe('what cannot be made says why, and leaves nothing', () => {
   test('an image that is not Redis', async () => {
     const spec = await fixture.spec('replication', 'notredis:lab');
-    const failure = await failureOf(createTopology(fixture.monitor, spec, {}, work()));
+    const failure = await failureOf(
+      createTopology({ monitor: fixture.monitor, operation: work() }, spec, {}),
+    );
     expect(failure.message).toContain('There is no Redis or Valkey server in the image notredis:lab');
     expect(failure.remedies).toContain('chooseImage');
     expect(await fixture.leftovers(spec.name)).toEqual([]);
@@ -86,7 +90,9 @@ describe('what cannot be made says why, and leaves nothing', () => {
 
   test('an image that does not exist or a registry that cannot be reached', async () => {
     const spec = await fixture.spec('replication', 'redis:no-such-tag');
-    const failure = await failureOf(createTopology(fixture.monitor, spec, {}, work()));
+    const failure = await failureOf(
+      createTopology({ monitor: fixture.monitor, operation: work() }, spec, {}),
+    );
     expect(failure.message).toContain('redis:no-such-tag');
     expect(failure.why).toBeTruthy();
     expect(failure.next).toBeDefined();
@@ -99,18 +105,22 @@ describe('what cannot be made says why, and leaves nothing', () => {
       ...(await fixture.spec('replication', 'redis:8.0')),
       firstPort: first.nodes[0]?.port ?? 0,
     };
-    const failure = await failureOf(createTopology(fixture.monitor, spec, {}, work()));
+    const failure = await failureOf(
+      createTopology({ monitor: fixture.monitor, operation: work() }, spec, {}),
+    );
     expect(failure.message).toMatch(/port is already allocated|address already in use/);
     expect(failure.next).toBeDefined();
     expect(await fixture.leftovers(spec.name)).toEqual([]);
-    await removeTopology(fixture.monitor, first.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, first.id);
   });
 
   test('a server that refuses its configuration is named, with its own words', {
     tags: ['core'],
   }, async () => {
     const spec = await fixture.spec('replication', 'redis:8.8', { extraConfig: ['no-such-directive 1'] });
-    const failure = await failureOf(createTopology(fixture.monitor, spec, {}, work()));
+    const failure = await failureOf(
+      createTopology({ monitor: fixture.monitor, operation: work() }, spec, {}),
+    );
     expect(failure.message).toContain(spec.name);
     expect(failure.why).toContain('no-such-directive');
     expect(failure.why).not.toContain('Redis is starting');
@@ -122,8 +132,12 @@ describe('what cannot be made says why, and leaves nothing', () => {
     const other = new Fixture();
     await other.engine();
     const results = await Promise.allSettled([
-      createTopology(fixture.monitor, spec, {}, work()),
-      createTopology(other.monitor, { ...spec, firstPort: spec.firstPort + 100 }, {}, work()),
+      createTopology({ monitor: fixture.monitor, operation: work() }, spec, {}),
+      createTopology(
+        { monitor: other.monitor, operation: work() },
+        { ...spec, firstPort: spec.firstPort + 100 },
+        {},
+      ),
     ]);
     other.monitor.dispose();
     const won = results.filter((r) => r.status === 'fulfilled');
@@ -132,7 +146,7 @@ describe('what cannot be made says why, and leaves nothing', () => {
     for (const r of won) {
       await fixture.monitor.refresh();
       expect(fixture.get(r.value.id).nodes.length).toBe(3);
-      await removeTopology(fixture.monitor, r.value.id, work());
+      await removeTopology({ monitor: fixture.monitor, operation: work() }, r.value.id);
     }
     expect(await fixture.leftovers(spec.name)).toEqual([]);
   });
@@ -160,7 +174,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     await fixture.see(t.id, 'listed', 3000, (s) =>
       s.nodes.every((n) => / ago$/.test(requireContainer(n).status)),
     );
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 
   test('paused, frozen, killed and removed nodes are each noticed, and a container with invalid labels is ignored', async () => {
@@ -168,14 +182,14 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     const engine = await fixture.engine();
     const [master, one, two] = t.nodes;
     if (!master || !one || !two) throw new Error('three nodes');
-    await pauseNodes(fixture.monitor, [one.id], work());
+    await pauseNodes({ monitor: fixture.monitor, operation: work() }, [one.id]);
     await fixture.see(
       t.id,
       'paused',
       3000,
       (s) => node(s, (n) => n.id === one.id).container?.state === 'paused',
     );
-    await unpauseNodes(fixture.monitor, [one.id], work());
+    await unpauseNodes({ monitor: fixture.monitor, operation: work() }, [one.id]);
     await fixture.see(
       t.id,
       'answers again',
@@ -202,7 +216,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       (s) => node(s, (n) => n.id === one.id).answer.kind === 'data',
     );
 
-    await killNodes(fixture.monitor, [two.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [two.id]);
     await fixture.see(
       t.id,
       'killed',
@@ -234,7 +248,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     await fixture.monitor.refresh();
     expect(fixture.get(t.id).nodes.length).toBe(2);
     await garbage.remove({ force: true });
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
@@ -275,7 +289,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     });
     expect(seen.cause).toContain('WRONGPASS');
     other.monitor.dispose();
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });
 
@@ -294,7 +308,7 @@ test('a topology that lacks its first container is shown as such, and can be rem
   await later.refresh();
   const seen = later.store.get(t.id);
   expect(seen?.missing?.nodes.map(({ name }) => name)).toEqual([first.name]);
-  await removeTopology(later, t.id, work());
+  await removeTopology({ monitor: later, operation: work() }, t.id);
   expect(await fixture.leftovers(t.id)).toEqual([]);
   later.dispose();
   late.monitor.dispose();
@@ -308,5 +322,5 @@ test('the steps of a creation name nodes and numbers', async () => {
   expect(w.steps.filter((s) => s.startsWith('Starting')).length).toBe(3);
   expect(w.steps.at(-1)).toBe('Checking that the topology is ready');
   expect(render({ key: '{0}', args: ['x'] })).toBe('x');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

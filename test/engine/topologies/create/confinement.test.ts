@@ -34,8 +34,8 @@ async function assertSaves(id: string): Promise<void> {
     for (const order of orders) expect(String(await fixture.run(n, ...order)), n.name).toMatch(/^OK|started/);
   }
   const ids = fixture.get(id).nodes.map((n) => n.id);
-  await stopNodes(fixture.monitor, ids, work());
-  await startNodes(fixture.monitor, ids, work());
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, ids);
+  await startNodes({ monitor: fixture.monitor, operation: work() }, ids);
   await fixture.monitor.refresh();
   await fixture.see(id, 'all is well', 20_000, (t) => topologyHealth(t).level === 'ok');
   const master = node(fixture.get(id), (n) => n.intended === 'master');
@@ -70,7 +70,7 @@ onServers('redis:8.0', (image) => {
       });
     }
     await assertSaves(id);
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
 });
 
@@ -110,7 +110,7 @@ test('if root owns an image’s data folder, the container starts as root, and i
       });
     }
     await assertSaves(id);
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   } finally {
     await tryRun('docker', ['rmi', image], { timeoutMs });
   }
@@ -130,5 +130,5 @@ test('with ports published on 0.0.0.0 and limits turned off, the nodes are still
     expect(HostConfig.PidsLimit ?? 0).toBe(0);
     expect(answer.kind).toBe('data');
   }
-  await removeTopology(fixture.monitor, id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
 });

@@ -17,7 +17,7 @@ async function main(): Promise<void> {
     log: testLog,
   });
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
-  await createTopology(monitor, spec, {}, { signal: new AbortController().signal, step });
+  await createTopology({ monitor, operation: { signal: new AbortController().signal, step } }, spec, {});
   monitor.dispose();
 }
 

@@ -21,7 +21,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(t.nodes.map(observedRole)).toEqual(['master', 'replica', 'replica']);
     const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
     expect(fixture.monitor.store.get(t.id)).toBeUndefined();
   });
@@ -34,7 +34,7 @@ onEveryServer('redis:8.0', (image) => {
     const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
     expect(checks.map((c) => render(c.what))).toContain('Every sentinel can save its configuration');
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
@@ -76,7 +76,7 @@ onEveryServer('redis:8.0', (image) => {
       'cluster-replica-no-failover',
       'no',
     ]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 });
@@ -89,7 +89,7 @@ test('clusters of 4 masters without replicas, and of 3 masters with 2 replicas e
   );
   expect(topologyHealth(bare).level).toBe('ok');
   expect(bare.nodes.reduce((sum, n) => sum + countSlots(claimedSlotsOf(n)), 0)).toBe(16384);
-  await removeTopology(fixture.monitor, bare.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, bare.id);
   const wide = await fixture.create(
     await fixture.spec('cluster', 'valkey/valkey:9.1', { replicasPerMaster: 2, auth: 'password' }),
     {
@@ -98,7 +98,7 @@ test('clusters of 4 masters without replicas, and of 3 masters with 2 replicas e
   );
   expect(topologyStructure(wide).shards.map((s) => s.replicas.length)).toEqual([2, 2, 2]);
   expect(topologyHealth(wide).level).toBe('ok');
-  await removeTopology(fixture.monitor, wide.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, wide.id);
 });
 
 test('a cluster of 9 masters forms without a failover, and keeps the user’s cluster-replica-no-failover', {
@@ -113,7 +113,7 @@ test('a cluster of 9 masters forms without a failover, and keeps the user’s cl
     // Nobody took over from anybody: each master's epoch is the one it started with.
     expect(String(await fixture.run(n, 'CLUSTER', 'INFO'))).toContain('cluster_current_epoch:9');
   }
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('a cluster is formed although its configuration disables WAIT', { tags: ['release'] }, async () => {
@@ -121,7 +121,7 @@ test('a cluster is formed although its configuration disables WAIT', { tags: ['r
     await fixture.spec('cluster', 'redis:8.0', { extraConfig: ['rename-command WAIT ""'] }),
   );
   expect(topologyHealth(t).level).toBe('ok');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('options reach the servers: persistence, memory limit, extra lines', async () => {
@@ -141,5 +141,5 @@ test('options reach the servers: persistence, memory limit, extra lines', async 
     'allkeys-lru',
   ]);
   expect(await fixture.run(master, 'CONFIG', 'GET', 'appendonly')).toEqual(['appendonly', 'no']);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

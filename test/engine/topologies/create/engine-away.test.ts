@@ -29,7 +29,7 @@ test('the engine goes away in the middle of a creation and comes back: the cause
     relay.shut();
     setTimeout(() => relay.reopen(), 2500);
   });
-  const error = await createTopology(monitor, spec, {}, w).catch((e: unknown) => e);
+  const error = await createTopology({ monitor, operation: w }, spec, {}).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
   expect(await fixture.leftovers(spec.name)).toEqual([]);
   for (let i = 0; i < 100 && monitor.store.engine.kind !== 'ready'; i++)
@@ -60,9 +60,9 @@ test('the engine goes away while a backup and its topology are deleted: deleting
   const away = work(() => {
     if (away.steps.length === 2) relay.shut();
   });
-  await expect(removeTopology(monitor, t.id, away)).rejects.toBeInstanceOf(Failure);
+  await expect(removeTopology({ monitor, operation: away }, t.id)).rejects.toBeInstanceOf(Failure);
   expect(await fixture.leftovers(t.id)).not.toEqual([]);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   expect(await fixture.leftovers(t.id)).toEqual([]);
   relay.reopen();
   monitor.dispose();

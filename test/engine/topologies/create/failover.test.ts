@@ -17,7 +17,7 @@ onServers('valkey/valkey:8.1', (image) => {
   test('sentinel: a killed master is replaced, comes back as replica, and every state is seen by itself', async () => {
     const t = await fixture.create(await fixture.spec('sentinel', image, quickFailover(2000)));
     const old = node(t, (n) => observedRole(n) === 'master');
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(
       t.id,
       'the master is gone',
@@ -28,7 +28,7 @@ onServers('valkey/valkey:8.1', (image) => {
       s.nodes.find((n) => n.id !== old.id && observedRole(n) === 'master'),
     );
     await fixture.run(promoted, 'SET', 'written-meanwhile', 'yes');
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     // A sentinel demotes a returned master only after eight seconds and its next INFO (sentinel.c, +convert-to-slave).
     await fixture.see(t.id, 'the old master follows the new one', 40_000, (s) => {
       const answer = node(s, (n) => n.id === old.id).answer;
@@ -42,19 +42,19 @@ onServers('valkey/valkey:8.1', (image) => {
     }
     const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 
   test('cluster: a replica replaces a stopped master, and the cluster recovers from a restart of all in random order', async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
     const old = node(t, (n) => observedRole(n) === 'master');
-    await stopNodes(fixture.monitor, [old.id], work());
+    await stopNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(t.id, 'the replica took over', 15_000, (s) =>
       topologyStructure(s).shards.some(
         (x) => x.master !== undefined && x.master.shard === old.shard && x.master.id !== old.id,
       ),
     );
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(t.id, 'it follows the new master', 20_000, (s) => topologyHealth(s).level === 'ok');
 
     const before = new Map(fixture.get(t.id).nodes.map((n) => [n.id, runId(n)]));
@@ -69,6 +69,6 @@ onServers('valkey/valkey:8.1', (image) => {
     );
     const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });

@@ -72,6 +72,6 @@ onEveryServer('valkey/valkey:8.1', (image) => {
         (c) => c.outcome === 'failed',
       ),
     ).toEqual([]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });

@@ -72,7 +72,7 @@ test('a file’s task removes what the file made, and asks about another topolog
   expect(asked).toHaveLength(1);
   await fixture.monitor.relist();
   expect(fixture.get(byHand.id).nodes).toHaveLength(2);
-  await removeTopology(fixture.monitor, byHand.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, byHand.id);
 
   answers.push('Create');
   await perform('up');

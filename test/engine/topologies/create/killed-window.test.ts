@@ -46,14 +46,14 @@ testRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentinel'])
     const seen = monitor.store.topologies.find((t) => t.name === spec.name);
     expect(seen?.state).toBe('incomplete');
     const id = seen?.id ?? '';
-    await finishInterruptedCreation(monitor, id, work());
+    await finishInterruptedCreation({ monitor, operation: work() }, id);
     const finished = await monitor.queryNodes(id);
     expect(finished?.state).toBe('complete');
     expect(finished && topologyHealth(finished).level).toBe('ok');
     expect(
       (await verifyTopology({ monitor, operation: work() }, id)).filter((c) => c.outcome === 'failed'),
     ).toEqual([]);
-    await removeTopology(monitor, id, work());
+    await removeTopology({ monitor, operation: work() }, id);
     expect(await fixture.leftovers(id)).toEqual([]);
     monitor.dispose();
   },
@@ -78,7 +78,7 @@ test('a creation that died before its first container is shown as partial, and c
     seen = monitor.store.topologies.find((t) => t.name === spec.name);
   }
   expect(seen).toMatchObject({ state: 'partial', nodes: [] });
-  await removeTopology(monitor, seen?.id ?? '', work());
+  await removeTopology({ monitor, operation: work() }, seen?.id ?? '');
   expect(monitor.store.topologies.find((t) => t.name === spec.name)).toBeUndefined();
   expect(await fixture.leftovers(spec.name)).toEqual([]);
   monitor.dispose();
@@ -91,10 +91,10 @@ test('a creation that died with containers missing cannot be finished, but can b
   const seen = monitor.store.topologies.find((t) => t.name === spec.name);
   expect(seen?.state).toBe('partial');
   const id = seen?.id ?? '';
-  const error = await finishInterruptedCreation(monitor, id, work()).catch((e: unknown) => e);
+  const error = await finishInterruptedCreation({ monitor, operation: work() }, id).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
   expect((error as Failure).remedies).toContain('removeTopology');
-  await removeTopology(monitor, id, work());
+  await removeTopology({ monitor, operation: work() }, id);
   expect(await fixture.leftovers(spec.name)).toEqual([]);
   monitor.dispose();
 });

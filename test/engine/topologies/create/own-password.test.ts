@@ -28,7 +28,7 @@ testRows<['password' | 'users', string]>([
     fixture.adopt(id);
     await pollTopology(fixture.monitor, id);
     // Every server rewrites its configuration file.
-    await runFailover(fixture.monitor, id, undefined, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, id, undefined);
     await fixture.stopAll(id);
     fixture.monitor.credentials.forget(id);
     await expect(bringUpTopology(fixture.app, spec, work(), { password: 'another' })).rejects.toThrow(

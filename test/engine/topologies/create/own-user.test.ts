@@ -33,11 +33,11 @@ testRows([
       expect(stdout.trim()).toBe(runsAs);
       for (const command of [['SET', 'k', 'v'], ['SAVE'], ['CONFIG', 'REWRITE']])
         expect(await fixture.run(master, ...command)).toBe('OK');
-      await stopNodes(fixture.monitor, [master.id], work());
-      await startNodes(fixture.monitor, [master.id], work());
+      await stopNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
+      await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
       await expect.poll(() => fixture.run(master, 'GET', 'k'), { timeout: 30_000 }).toBe('v');
     } finally {
-      await removeTopology(fixture.monitor, id, work());
+      await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
     }
   } finally {
     await removeImage(image);

@@ -17,7 +17,7 @@ test('a topology is ready although its sentinels remember a removed replica, whi
   await docker('rm', '-f', id);
   await docker('volume', 'rm', ...Mounts.flatMap(({ Name }) => Name ?? []));
 
-  await waitUntilTopologyVerified(fixture.monitor, t.id, 20_000, work());
+  await waitUntilTopologyVerified({ monitor: fixture.monitor, operation: work() }, t.id, 20_000);
   const failed = (await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id)).filter(
     (c) => c.outcome === 'failed',
   );

@@ -29,7 +29,8 @@ beforeAll(async () => {
   cluster = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1'));
 });
 afterAll(async () => {
-  for (const t of [sentinel, cluster]) await removeTopology(fixture.monitor, t.id, work());
+  for (const t of [sentinel, cluster])
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   await fixture.dispose();
 });
 

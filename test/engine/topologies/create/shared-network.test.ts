@@ -78,8 +78,10 @@ test('nodes whose network was restarted are reported, and none starts apart from
   const { health, findings } = await diagnoseTopology(fixture.app, id);
   expect(health.level).toBe('error');
   expect(JSON.stringify(findings.find(({ rule }) => rule === 'cut-off')?.remedy)).toContain('Stop all nodes');
-  await expect(restartNodes(fixture.monitor, [master.id], work())).rejects.toThrow('lost their network');
-  await stopNodes(fixture.monitor, [master.id], work());
+  await expect(restartNodes({ monitor: fixture.monitor, operation: work() }, [master.id])).rejects.toThrow(
+    'lost their network',
+  );
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
   await expect(fixture.startAll(id)).rejects.toThrow('lost their network');
 
   await fixture.stopAll(id);

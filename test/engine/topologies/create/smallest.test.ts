@@ -37,7 +37,7 @@ testRows<[string, TopologyShape, string, Partial<Spec>]>([
     await fixture.startAll(id);
     await fixture.expectHealthy(id);
     await fixture.add(id, { kind: 'replica', of: fixture.master(id).id });
-    await runFailover(fixture.monitor, id, fixture.master(id).id, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, id, fixture.master(id).id);
     await fixture.expectHealthy(id);
     expect(fixture.master(id).port).not.toBe(port);
     expect(await fixture.run(fixture.master(id), 'GET', 'greeting')).toBe('hello');

@@ -35,7 +35,7 @@ const move =
   };
 
 async function killHead(app: Application, t: TopologySnapshot): Promise<TopologySnapshot> {
-  await killNodes(app.monitor, [headOf(t).id], work());
+  await killNodes({ monitor: app.monitor, operation: work() }, [headOf(t).id]);
   await app.monitor.relist();
   return (await app.monitor.queryNodes(t.id)) ?? t;
 }

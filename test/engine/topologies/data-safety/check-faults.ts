@@ -128,7 +128,7 @@ export function checkFaults(rows: readonly Row[]): void {
       await relay.close();
       await deleteBackupsOf(window, fixture.get(id));
       // Dozens of idle servers would slow down the later rows.
-      await removeTopology(fixture.monitor, id, work());
+      await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
     }
   }
 
@@ -172,7 +172,7 @@ async function befall(
   what: 'stops' | 'stands still',
 ): Promise<Fault> {
   if (who && what === 'stops') {
-    await killNodes(fixture.monitor, [who.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [who.id]);
     return { over: Promise.resolve() };
   }
   const over = sleep(STILL_MS);

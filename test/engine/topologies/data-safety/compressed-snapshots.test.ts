@@ -51,7 +51,10 @@ async function pair(persistence: 'rdb' | 'none') {
 }
 
 async function stepsFor({ id }: TopologySnapshot, nodes: string[]) {
-  const plans = await planShardStarts(fixture.monitor, await fixture.monitor.query(id), nodes, work());
+  const plans = await planShardStarts(
+    { monitor: fixture.monitor, topology: await fixture.monitor.query(id), operation: work() },
+    nodes,
+  );
   return plans.flatMap(({ steps, losses }) =>
     [...steps, ...losses].map(({ kind, node }) => `${kind} ${node}`),
   );
@@ -98,7 +101,7 @@ test('a replica that is ahead is found in compressed snapshots, and never assume
   await fixture.run(master, 'SET', 'new', 'v');
   await replicated(t);
   await fixture.run(replica, 'SAVE');
-  await killNodes(fixture.monitor, all, work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, all);
   await down(t);
   const [older, newer] = [await snapshotOf(master), await snapshotOf(replica)];
   for (const line of ['lz4 -B4 -BD -BX', 'zstd']) {
@@ -113,7 +116,7 @@ test('a replica that is ahead is found in compressed snapshots, and never assume
   expect(await stepsFor(t, all)).toEqual([`backUp ${replica.id}`]);
   await putSnapshot(master, newer);
   await putSnapshot(replica, UNKNOWN);
-  await expect(startNodes(fixture.monitor, all, work())).rejects.toThrow(
+  await expect(startNodes({ monitor: fixture.monitor, operation: work() }, all)).rejects.toThrow(
     new RegExp(`${replica.name} may have writes that ${master.name} lacks.*could not be backed up`),
   );
   expect(await stepsFor(t, [replica.id])).toEqual([]);
@@ -131,7 +134,7 @@ test('a master that saved when it was stopped starts beside a snapshot that cann
 test('a compressed snapshot that a synchronization left is recognized by a start and by a rebuild', async () => {
   const { t, master, all } = await pair('none');
   await replicated(t);
-  await stopNodes(fixture.monitor, all, work(), { lossAcceptedNodeIds: all });
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, all, { lossAcceptedNodeIds: all });
   await down(t);
   const left = await snapshotOf(master);
   const volume = { isSentinel: false } as NodeVolume;

@@ -15,10 +15,9 @@ async function main(): Promise<void> {
   const app = createApplication({ discoversTopologies: true }, silentLog);
   const topology = await readTopology(app, name);
   await withOutdatedSentinelsPaused(
-    app.monitor,
+    { monitor: app.monitor, operation: { signal: NEVER_ABORTED, step() {} } },
     topology.id,
     findNodeByName(topology, master),
-    { signal: NEVER_ABORTED, step() {} },
     async () => {
       if (old) execFileSync('docker', ['start', old]);
       process.kill(process.pid, 'SIGKILL');

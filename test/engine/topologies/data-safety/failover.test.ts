@@ -54,9 +54,11 @@ onServers('redis:8.8', (image) => {
         .poll(async () => Number(await fixture.run(old, 'GET', 'n')), { timeout: 10_000 })
         .toBeGreaterThan(1000);
       const stalled = faultAt(when, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500));
-      const result = await runFailover(fixture.monitor, t.id, undefined, stalled).catch(
-        (error: Error) => error,
-      );
+      const result = await runFailover(
+        { monitor: fixture.monitor, operation: stalled },
+        t.id,
+        undefined,
+      ).catch((error: Error) => error);
       // It may give up after such a stall, but must not crash.
       if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
       const stdout = await run(
@@ -83,7 +85,9 @@ onServers('redis:8.8', (image) => {
         execFileSync('docker', ['pause', requireContainer(frozen).id]);
         thawed = sleep(15_000).then(() => execFileSync('docker', ['unpause', requireContainer(frozen).id]));
       });
-      await expect(runFailover(fixture.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
+      await expect(
+        runFailover({ monitor: fixture.monitor, operation: standStill }, t.id, undefined),
+      ).rejects.toThrow(Failure);
       await thawed;
       await keepsAll(t);
       expect(fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
@@ -99,12 +103,15 @@ onServers('redis:8.8', (image) => {
       const other = replicasOf(t).find(({ id }) => id !== to.id)?.container?.id ?? '';
       const standStill = faultAt(/ is master$/, () => execFileSync('docker', ['pause', other]));
       if (how === 'promotion') {
-        await killNodes(fixture.monitor, [old.id], work());
+        await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
         await fixture.monitor.queryNodes(t.id);
         await expect(
           runPromotion({ monitor: fixture.monitor, operation: standStill }, t.id, to.id, 'promote'),
         ).rejects.toThrow(Failure);
-      } else await expect(runFailover(fixture.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
+      } else
+        await expect(
+          runFailover({ monitor: fixture.monitor, operation: standStill }, t.id, undefined),
+        ).rejects.toThrow(Failure);
       execFileSync('docker', ['unpause', other]);
       const [, file = ''] = /config_file:(\S+)/.exec(String(await fixture.run(to, 'INFO', 'server'))) ?? [];
       const saved = execFileSync('docker', ['exec', requireContainer(to).id, 'cat', file], {
@@ -131,9 +138,9 @@ onServers('redis:8.8', (image) => {
         setTimeout(() => execFileSync('docker', ['unpause', frozen]), 5000);
       },
     };
-    await expect(runFailover(fixture.monitor, t.id, undefined, context)).rejects.toThrow(
-      'did not become master',
-    );
+    await expect(
+      runFailover({ monitor: fixture.monitor, operation: context }, t.id, undefined),
+    ).rejects.toThrow('did not become master');
     await keepsAll(t);
     expect(headOf(fixture.get(t.id)).id).toBe(headOf(t).id);
     expect(fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
@@ -185,7 +192,7 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const [old, [replica]] = [headOf(t), replicasOf(t)];
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.monitor.queryNodes(t.id);
     // As when our window dies at this moment, and somebody starts what is stopped.
     const started = faultAt(/ is master$/, () => execFileSync('docker', ['start', requireContainer(old).id]));
@@ -227,7 +234,7 @@ onServers('redis:8.8', (image) => {
     expect(await stateOfOld()).toBe('exited');
 
     may('+replicaof');
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await keepsAll(t);
   });
 
@@ -313,7 +320,9 @@ onServers('redis:8.8', (image) => {
     const quick = { downAfterMs: 1000, failoverTimeoutMs: 30_000 };
     const t = await create('sentinel', image, quick);
     const cancelled = faultAt(/ has received everything/, (cancel) => cancel());
-    await expect(runFailover(fixture.monitor, t.id, undefined, cancelled)).rejects.toThrow(Cancelled);
+    await expect(
+      runFailover({ monitor: fixture.monitor, operation: cancelled }, t.id, undefined),
+    ).rejects.toThrow(Cancelled);
     const [leader, candidate, voter] = t.nodes.filter((n) => n.intended === 'sentinel');
     if (!leader || !candidate || !voter) throw new Error('expected three sentinels');
     const old = headOf(t);
@@ -321,7 +330,7 @@ onServers('redis:8.8', (image) => {
     // notices the failure, and a quorum of 1 lets it start alone. It still needs the voter's vote.
     await fixture.run(voter, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '60000');
     await fixture.run(candidate, 'SENTINEL', 'SET', t.name, 'quorum', '1');
-    await killNodes(fixture.monitor, [leader.id, old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [leader.id, old.id]);
     await fixture.see(t.id, 'a new master', 20_000, (s) =>
       s.nodes.some((n) => n.id !== old.id && observedRole(n) === 'master'),
     );

@@ -60,7 +60,7 @@ testRows<[string, string, string]>([
     for (let round = 0; round < ROUNDS; round++) {
       await migratePartly(from, to, firstSlots(from, SLOTS));
       await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', maxmemory);
-      await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
+      await undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), t.id);
       await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
       expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
     }
@@ -127,7 +127,7 @@ testRows<[string, 'accepts' | 'rejects', 'allows' | 'forbids']>([
       const importing = vi.waitUntil(isImporting, { timeout: 3000, interval: 5 });
       lag = Promise.allSettled([importing]).then(bus.release);
     });
-    await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
+    await undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), t.id);
     await lag;
     expect(await fixture.run(from, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)).toBe(50_000);
   },
@@ -158,11 +158,15 @@ test('an undo that is interrupted while it waits can be finished', {
     if (await isWaiting()) throw new LockLostFailure(text('Another window has taken over'));
   };
   await expect(
-    undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, { ...work(), assertLockHeld }),
+    undoOpenSlotMoves(
+      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld } },
+      new MigrationRegistry(),
+      id,
+    ),
   ).rejects.toThrow('taken over');
   expect(await isWaiting()).toBe(true);
   await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
-  await finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
+  await finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id);
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
 });
 
@@ -175,18 +179,20 @@ testRows<['from' | 'to']>([['from'], forRelease(['to'])])(
     around(new RegExp(`MIGRATING ${await fixture.run(cluster.from, 'CLUSTER', 'MYID')}`), async (send) => {
       await send();
       expect(await isWaiting()).toBe(true);
-      await pauseNodes(fixture.monitor, [cluster[side].id], work());
-      frozen = sleep(FROZEN_MS).then(() => unpauseNodes(fixture.monitor, [cluster[side].id], work()));
+      await pauseNodes({ monitor: fixture.monitor, operation: work() }, [cluster[side].id]);
+      frozen = sleep(FROZEN_MS).then(() =>
+        unpauseNodes({ monitor: fixture.monitor, operation: work() }, [cluster[side].id]),
+      );
     });
     const [undone] = await Promise.allSettled([
-      undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work()),
+      undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id),
     ]);
     await frozen;
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
     // It may give up on a node that is frozen for so long.
     if (undone.status === 'rejected') {
       expect(undone.reason).toBeInstanceOf(Failure);
-      await finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
+      await finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id);
     }
     expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
   },

@@ -134,7 +134,7 @@ onEveryServer('redis:8.0', (image) => {
     )) as string[];
     const way = [to.container?.ip ?? '', String(to.port), '', '0', '20000', 'REPLACE'];
     await connection.run(['MIGRATE', ...way, 'KEYS', ...left], 20_000);
-    await finishOpenSlotMoves(fixture.monitor, migrations, t.id, work());
+    await finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, migrations, t.id);
     expect(await fixture.run(to, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot))).toBe(50_000);
   });
 
@@ -218,7 +218,7 @@ onEveryServer('redis:8.0', (image) => {
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
     expect(String(await moving)).toMatch(/could not send key \{.*OOM/);
     expect((await found(many)).open).toEqual([many]);
-    await undoOpenSlotMoves(fixture.monitor, migrations, t.id, work());
+    await undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, migrations, t.id);
     expect(await found(many)).toEqual({ open: [], keys: [20_000, 0] });
     expect(await fixture.run(from, 'GET', `${tag}:1`)).toBe('1');
   });
@@ -245,7 +245,7 @@ onEveryServer('redis:8.0', (image) => {
       // If we stopped now, the open slot would show that the target has a key.
       expect(String(await fixture.run(to, 'CLUSTER', 'NODES')).includes(`[${slot}-<-`)).toBe(!isValkey);
     });
-    await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
+    await undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), t.id);
     expect(await fixture.run(from, 'GET', key)).toBe('v');
   });
 
@@ -266,7 +266,9 @@ onEveryServer('redis:8.0', (image) => {
     migrations.pause(t.id);
     await seen(migrations, t.id, (p) => p.state === 'paused');
     const [moved = ''] = (await fixture.run(to, 'CLUSTER', 'GETKEYSINSLOT', String(slot), '1')) as string[];
-    await expect(runFailover(fixture.monitor, t.id, from.id, work())).rejects.toThrow('partly migrated');
+    await expect(runFailover({ monitor: fixture.monitor, operation: work() }, t.id, from.id)).rejects.toThrow(
+      'partly migrated',
+    );
     await expect(fixture.run(from, 'GET', moved)).rejects.toThrow('ASK');
     migrations.cancel(t.id);
     await moving;

@@ -111,10 +111,9 @@ test('a start that fails while the old master is master leaves the sentinels pau
   const project = await withMisledSentinel();
   await project.monitor.relist();
   const failing = withOutdatedSentinelsPaused(
-    project.monitor,
+    { monitor: project.monitor, operation: work() },
     project.of('b').id,
     project.node('b'),
-    work(),
     async () => {
       await project.docker('start', project.name('a'));
       throw new Failure(text('Its role could not be set'));

@@ -9,8 +9,8 @@ const SUBNET = '10.213.80';
 let hand: ByHand;
 
 const ids = (...names: string[]) => names.map((name) => hand.node(name).id);
-const stop = (...names: string[]) => stopNodes(hand.monitor, ids(...names), work());
-const start = (...names: string[]) => startNodes(hand.monitor, ids(...names), work());
+const stop = (...names: string[]) => stopNodes({ monitor: hand.monitor, operation: work() }, ids(...names));
+const start = (...names: string[]) => startNodes({ monitor: hand.monitor, operation: work() }, ids(...names));
 const keepsAll = () =>
   hand.until('b is master, and both have its key', async () => {
     const found = [
@@ -62,7 +62,7 @@ describe('a promoted master whose command still makes it a replica keeps its dat
   test('when it is restarted', { tags: ['release'] }, async () => {
     await start('a');
     await keepsAll();
-    await restartNodes(hand.monitor, ids('b'), work());
+    await restartNodes({ monitor: hand.monitor, operation: work() }, ids('b'));
     await keepsAll();
   });
 

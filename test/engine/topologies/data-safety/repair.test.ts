@@ -39,9 +39,9 @@ test('a replica is not pointed to a master that has lost all data, and the advic
   const repair: Repair = { kind: 'repoint', replicas: [replica.id], master: master.id };
   await expect(repairer.repair(t.id, repair)).rejects.toThrow('would lose all its data');
 
-  await stopNodes(fixture.monitor, [master.id], work());
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
   await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, replica.id, 'promote');
-  await startNodes(fixture.monitor, [master.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
   await keepsAll(t);
 });
 

@@ -24,10 +24,10 @@ onServers('redis:8.8', (image) => {
   test('a master that is restarted saves first, however long its paused replica makes it wait', async () => {
     const t = await create('replication', image, { persistence: 'rdb' });
     const [frozen] = replicasOf(t);
-    await pauseNodes(fixture.monitor, [frozen?.id ?? ''], work());
+    await pauseNodes({ monitor: fixture.monitor, operation: work() }, [frozen?.id ?? '']);
     await put(headOf(t), 100);
-    await restartNodes(fixture.monitor, [headOf(t).id], work());
-    await unpauseNodes(fixture.monitor, [frozen?.id ?? ''], work());
+    await restartNodes({ monitor: fixture.monitor, operation: work() }, [headOf(t).id]);
+    await unpauseNodes({ monitor: fixture.monitor, operation: work() }, [frozen?.id ?? '']);
     await keepsAll(t);
   }, 120_000);
 
@@ -38,7 +38,7 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     await fixture.monitor.queryNodes(t.id);
-    await restartNodes(fixture.monitor, [headOf(t).id], work());
+    await restartNodes({ monitor: fixture.monitor, operation: work() }, [headOf(t).id]);
     await keepsAll(t);
   });
 
@@ -49,7 +49,7 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     await fixture.monitor.queryNodes(t.id);
-    const remarks = await restartNodes(fixture.monitor, [headOf(t).id], work());
+    const remarks = await restartNodes({ monitor: fixture.monitor, operation: work() }, [headOf(t).id]);
     await keepsAll(t);
     expect(remarks.map(({ what }) => render(what))).toEqual([
       expect.stringContaining('keeps no data on disk'),
@@ -62,7 +62,7 @@ onServers('redis:8.8', (image) => {
     await replicated(t);
     const master = headOf(t);
     const dies = faultAt(/^Restarting/, () => execFileSync('docker', ['kill', requireContainer(master).id]));
-    await restartNodes(fixture.monitor, [master.id], dies);
+    await restartNodes({ monitor: fixture.monitor, operation: dies }, [master.id]);
     await keepsAll(t);
   });
 
@@ -75,7 +75,7 @@ onServers('redis:8.8', (image) => {
         await fixture.run(replica, 'CONFIG', 'SET', 'appendonly', appendonly);
       await put(master, 100);
       expect(await fixture.run(master, 'WAIT', '2', '10000')).toBe(2);
-      await killNodes(fixture.monitor, [master.id], work());
+      await killNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
       // As a busy disk leaves it, whose last fsync was not over yet.
       const [engine, folder, path] = [
         await fixture.engine(),
@@ -88,7 +88,7 @@ onServers('redis:8.8', (image) => {
       // File times have whole seconds. The shorter file is to look newer, as after `redis-check-aof --fix`.
       await sleep(1000);
       await writeContainerFiles(engine, requireContainer(master).id, folder, [{ ...file, path, content }]);
-      const remarks = await startNodes(fixture.monitor, [master.id], work());
+      const remarks = await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
       expect(remarks.map(({ what }) => render(what))).toEqual([
         // The file was changed after the kill, which ends what we noted then.
         expect.stringContaining('is in the backup'),
@@ -103,11 +103,13 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const [master, replicas] = [headOf(t), replicasOf(t).map(({ id }) => id)];
-    await pauseNodes(fixture.monitor, replicas, work());
-    await killNodes(fixture.monitor, [master.id], work());
-    await expect(startNodes(fixture.monitor, [master.id], work())).rejects.toThrow('was not started');
-    await unpauseNodes(fixture.monitor, replicas, work());
-    await startNodes(fixture.monitor, [master.id], work());
+    await pauseNodes({ monitor: fixture.monitor, operation: work() }, replicas);
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
+    await expect(startNodes({ monitor: fixture.monitor, operation: work() }, [master.id])).rejects.toThrow(
+      'was not started',
+    );
+    await unpauseNodes({ monitor: fixture.monitor, operation: work() }, replicas);
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
     await keepsAll(t);
   });
 
@@ -119,9 +121,8 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     await restartNodes(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       t.nodes.map(({ id }) => id),
-      work(),
     );
     await keepsAll(t);
   });
@@ -136,8 +137,8 @@ onServers('redis:8.8', (image) => {
     await fixture.run(next, 'REPLICAOF', 'NO', 'ONE');
     await fixture.run(old, 'REPLICAOF', next.container?.ip ?? '', String(next.port));
     await keepsAll(t);
-    await killNodes(fixture.monitor, [old.id], work());
-    await startNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await keepsAll(t);
     expect(fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
   });
@@ -152,10 +153,10 @@ onServers('redis:8.8', (image) => {
     for (const node of [old, third])
       await fixture.run(node, 'REPLICAOF', next.container?.ip ?? '', String(next.port));
     await keepsAll(t);
-    await restartNodes(fixture.monitor, [old.id], work());
+    await restartNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await keepsAll(t);
-    await stopNodes(fixture.monitor, [old.id, next.id], work());
-    await startNodes(fixture.monitor, [old.id, next.id], work());
+    await stopNodes({ monitor: fixture.monitor, operation: work() }, [old.id, next.id]);
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id, next.id]);
     await keepsAll(t);
     const masters = fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master');
     expect(masters.map(({ name }) => name)).toEqual([next.name]);
@@ -169,9 +170,13 @@ onServers('redis:8.8', (image) => {
       if (render(what) === `${next?.name} is master`)
         execFileSync('docker', ['kill', requireContainer(old).id]);
     };
-    const failover = runFailover(fixture.monitor, t.id, next?.id, { ...work(), step });
+    const failover = runFailover(
+      { monitor: fixture.monitor, operation: { ...work(), step } },
+      t.id,
+      next?.id,
+    );
     await expect(failover).rejects.toThrow(`${old.name} stopped during the failover`);
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await keepsAll(t);
     const masters = fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master');
     expect(masters.map(({ name }) => name)).toEqual([next?.name]);
@@ -182,16 +187,16 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const [master, [replica]] = [headOf(t), replicasOf(t)];
-    await killNodes(fixture.monitor, [master.id], work());
-    const restarted = restartNodes(fixture.monitor, [replica?.id ?? ''], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
+    const restarted = restartNodes({ monitor: fixture.monitor, operation: work() }, [replica?.id ?? '']);
     await expect(restarted).rejects.toThrow('was not restarted');
-    await startNodes(fixture.monitor, [master.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
     const bothHaveAll = () =>
       fixture.see(t.id, 'both have all', 20_000, ({ nodes }) =>
         nodes.every(({ answer }) => answer.kind === 'data' && answer.server.keys === 100),
       );
     await bothHaveAll();
-    await restartNodes(fixture.monitor, [replica?.id ?? ''], work());
+    await restartNodes({ monitor: fixture.monitor, operation: work() }, [replica?.id ?? '']);
     await fixture.monitor.queryNodes(t.id);
     await bothHaveAll();
   });
@@ -201,10 +206,12 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const [master, [replica]] = [headOf(t), replicasOf(t)];
-    await killNodes(fixture.monitor, [replica?.id ?? ''], work());
-    await pauseNodes(fixture.monitor, [master.id], work());
-    await expect(restartNodes(fixture.monitor, [master.id], work())).rejects.toThrow('was not restarted');
-    await unpauseNodes(fixture.monitor, [master.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [replica?.id ?? '']);
+    await pauseNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
+    await expect(restartNodes({ monitor: fixture.monitor, operation: work() }, [master.id])).rejects.toThrow(
+      'was not restarted',
+    );
+    await unpauseNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
     expect(await fixture.run(master, 'DBSIZE')).toBe(100);
   });
 });
@@ -215,15 +222,17 @@ test('an empty master is not started while one replica is paused and the other i
   if (!paused || !empty) throw new Error('two replicas');
   await put(master, 100);
   await keepsAll(t);
-  await pauseNodes(fixture.monitor, [paused.id], work());
-  await killNodes(fixture.monitor, [master.id, empty.id], work());
+  await pauseNodes({ monitor: fixture.monitor, operation: work() }, [paused.id]);
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [master.id, empty.id]);
   execFileSync('docker', ['start', requireContainer(empty).id]);
   await fixture.see(t.id, 'the empty replica', 20_000, ({ nodes }) =>
     nodes.some((n) => n.id === empty.id && observedRole(n) === 'replica'),
   );
-  await expect(startNodes(fixture.monitor, [master.id], work())).rejects.toThrow('was not started');
-  await unpauseNodes(fixture.monitor, [paused.id], work());
-  await startNodes(fixture.monitor, [master.id], work());
+  await expect(startNodes({ monitor: fixture.monitor, operation: work() }, [master.id])).rejects.toThrow(
+    'was not started',
+  );
+  await unpauseNodes({ monitor: fixture.monitor, operation: work() }, [paused.id]);
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
   await keepsAll(t);
 });
 
@@ -233,12 +242,12 @@ test('a master that dies while other nodes are started does not come back empty 
   if (!replica) throw new Error('no replica');
   await put(master, 100);
   await keepsAll(t);
-  await killNodes(fixture.monitor, [replica.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
   const dies = faultAt(new RegExp(`^Starting ${replica.name}$`), () =>
     execFileSync('docker', ['kill', requireContainer(master).id]),
   );
-  await startNodes(fixture.monitor, [replica.id, master.id], dies);
-  await startNodes(fixture.monitor, [master.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: dies }, [replica.id, master.id]);
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
   await keepsAll(t);
 });
 
@@ -248,14 +257,14 @@ test('a cluster node starts again although it died before it knew the shard id o
   const t = await create('cluster', 'valkey/valkey:8.1');
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');
-  await killNodes(fixture.monitor, [replica.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
   const engine = await fixture.engine();
   const file = await readRegularFile(engine, requireContainer(replica).id, '/data/nodes.conf');
   if (!file) throw new Error('no nodes.conf');
   const content = String(file.content).replace(/\w{40} slave/, `${'f'.repeat(40)} slave`);
   expect(content).not.toBe(String(file.content));
   await writeContainerFiles(engine, requireContainer(replica).id, '/data', [{ ...file, content }]);
-  await startNodes(fixture.monitor, [replica.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
   await expect
     .poll(() => fixture.run(replica, 'CLUSTER', 'INFO'), { timeout: 20_000 })
     .toContain('cluster_state:ok');

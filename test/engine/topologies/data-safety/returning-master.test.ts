@@ -31,18 +31,18 @@ function count(port: () => number | Promise<number>): Counter {
 }
 
 async function counted({ id }: TopologySnapshot): Promise<number> {
-  await waitUntilTopologyVerified(monitor, id, 60_000, work());
+  await waitUntilTopologyVerified({ monitor, operation: work() }, id, 60_000);
   return Number(await fixture.run(headOf(await monitor.query(id)), 'GET', 'n'));
 }
 
 test('a master that was killed and replaced accepts no write at its own address', async () => {
   const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(1000) });
   const old = headOf(t);
-  await killNodes(monitor, [old.id], work());
+  await killNodes({ monitor, operation: work() }, [old.id]);
   await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels);
   const counter = count(() => portOf(old));
-  expect(await startNodes(monitor, [old.id], work())).toEqual([]);
-  await waitUntilTopologyVerified(monitor, t.id, 60_000, work());
+  expect(await startNodes({ monitor, operation: work() }, [old.id])).toEqual([]);
+  await waitUntilTopologyVerified({ monitor, operation: work() }, t.id, 60_000);
   expect(await counter.stop()).toBe(0);
 });
 
@@ -59,10 +59,10 @@ testRows<[number, string, object]>([
   async (delayMs, _, more) => {
     const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(2000) });
     const old = headOf(t);
-    await killNodes(monitor, [old.id], work());
+    await killNodes({ monitor, operation: work() }, [old.id]);
     const counter = count(() => portOf(old));
     await sleep(delayMs);
-    await startNodes(monitor, [old.id], { ...work(), ...more });
+    await startNodes({ monitor, operation: { ...work(), ...more } }, [old.id]);
     // A failover that had begun would be over by then.
     await sleep(3000);
     const acknowledged = await counter.stop();
@@ -78,16 +78,15 @@ test('replicas are held only for the moment of the start if the sentinels cannot
   const [replica = headOf(t)] = replicasOf(t);
   const sentinels = t.nodes.filter(({ intended }) => intended === 'sentinel');
   await killNodes(
-    monitor,
+    { monitor, operation: work() },
     [headOf(t), ...sentinels.slice(1)].map(({ id }) => id),
-    work(),
   );
   const priority = () => fixture.run(replica, 'CONFIG', 'GET', 'replica-priority');
   let atStart: unknown;
   const operation = work((step) => {
     if (step.startsWith('Starting')) atStart = priority();
   });
-  expect(await startNodes(monitor, [headOf(t).id], operation)).toEqual([]);
+  expect(await startNodes({ monitor, operation }, [headOf(t).id])).toEqual([]);
   expect([await atStart, await priority()]).toEqual([
     ['replica-priority', '0'],
     ['replica-priority', '100'],
@@ -99,7 +98,7 @@ test('a cluster finishes an election that is under way before the old master sta
   const old = headOf(t);
   const [replica = old] = replicasOf(t);
   await fixture.run(replica, 'CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
-  await killNodes(monitor, [old.id], work());
+  await killNodes({ monitor, operation: work() }, [old.id]);
   await expect
     .poll(() => fixture.run(replica, 'CLUSTER', 'NODES'), { timeout: 20_000 })
     .toMatch(/master,fail[ ,]/);
@@ -109,7 +108,7 @@ test('a cluster finishes an election that is under way before the old master sta
     if (step.startsWith('Starting'))
       atStart = observedRole(node(fixture.get(t.id), ({ id }) => id === replica.id));
   });
-  await startNodes(monitor, [old.id], operation);
+  await startNodes({ monitor, operation }, [old.id]);
   expect(atStart).toBe('master');
 });
 
@@ -129,7 +128,7 @@ test('a replaced master stays a replica if it starts while all other nodes are s
 }, async () => {
   const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(1000) });
   const old = headOf(t);
-  await killNodes(monitor, [old.id], work());
+  await killNodes({ monitor, operation: work() }, [old.id]);
   await fixture.see(t.id, 'the switch', 30_000, (now) =>
     allSentinelViews(now).every(({ view }) => view.masterPort !== old.port),
   );
@@ -164,7 +163,7 @@ async function replacedByHand(project: UserProject, fill: string[]): Promise<num
   await project.cli('a', ...fill);
   await project.says('b', 'DBSIZE', /^[1-9]/);
   await project.look('a');
-  await killNodes(project.monitor, [project.node('a').id], work());
+  await killNodes({ monitor: project.monitor, operation: work() }, [project.node('a').id]);
   await project.says('b', 'ROLE', /^master/);
   return port;
 }
@@ -175,7 +174,7 @@ test('a hand-made master that was replaced accepts no write when it starts, and 
   const project = await UserProject.create();
   const port = await replacedByHand(project, ['SET', 'k', 'v']);
   const counter = count(() => port);
-  await startNodes(project.monitor, [project.node('a').id], work());
+  await startNodes({ monitor: project.monitor, operation: work() }, [project.node('a').id]);
   await project.says('a', 'INFO replication', /link_status:up/);
   expect(await counter.stop()).toBe(0);
   const redis = new Redis(port, '127.0.0.1');
@@ -188,7 +187,7 @@ test('a hand-made master that takes a while to load accepts no write', { tags: [
   const fill = 'for i = 1, 5000 do redis.call("set", "k", i) end';
   const port = await replacedByHand(project, ['EVAL', fill, '0']);
   const counter = count(() => port);
-  await startNodes(project.monitor, [project.node('a').id], work());
+  await startNodes({ monitor: project.monitor, operation: work() }, [project.node('a').id]);
   expect(await project.cli('a', 'ROLE')).toMatch(/^slave/);
   expect(await counter.stop()).toBe(0);
 });

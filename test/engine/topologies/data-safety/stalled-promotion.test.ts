@@ -48,9 +48,8 @@ const replicaIn = (project: UserProject) => [project.of('b').name, project.name(
 
 const start = (project: UserProject, ...names: string[]) =>
   startNodes(
-    project.monitor,
+    { monitor: project.monitor, operation: work() },
     names.map((name) => project.node(name).id),
-    work(),
   );
 
 async function expectFormerRoles(project: UserProject): Promise<void> {

@@ -18,12 +18,12 @@ test('with a frozen replica, the sentinels end their failover before the old mas
   const [heir, frozen] = topology.nodes.filter((node) => observedRole(node) === 'replica');
   if (!heir || !frozen) throw new Error('two replicas');
   await fixture.run(old, 'CONFIG', 'SET', 'shutdown-timeout', '0');
-  await pauseNodes(fixture.monitor, [frozen.id], work());
+  await pauseNodes({ monitor: fixture.monitor, operation: work() }, [frozen.id]);
   await docker('stop', requireContainer(old).name);
   const role = async () => ((await fixture.run(heir, 'ROLE')) as string[])[0];
   await expect.poll(role, { timeout: 30_000, interval: 10 }).toBe('master');
 
-  await startNodes(fixture.monitor, [old.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
 
   const startedAt = Date.parse(
     await docker('inspect', '-f', '{{.State.StartedAt}}', requireContainer(old).name),

@@ -28,9 +28,9 @@ onServers('redis:8.0', (image) => {
       await put(headOf(t), 100);
       await replicated(t);
       await fixture.monitor.queryNodes(t.id);
-      await killNodes(fixture.monitor, [headOf(t).id], work());
+      await killNodes({ monitor: fixture.monitor, operation: work() }, [headOf(t).id]);
       const starting = work();
-      const remarks = await startNodes(fixture.monitor, [headOf(t).id], starting);
+      const remarks = await startNodes({ monitor: fixture.monitor, operation: starting }, [headOf(t).id]);
       await keepsAll(t);
       const lost = `${headOf(t).name} (has )?lost data that its replicas still have`;
       expect(starting.steps).toContainEqual(
@@ -61,11 +61,11 @@ onServers('redis:8.0', (image) => {
       expect(await fixture.run(head, 'WAIT', '1', '5000')).toBeGreaterThan(0);
       await fixture.run(ahead, 'SAVE');
       const all = t.nodes.map(({ id }) => id);
-      await killNodes(fixture.monitor, all, work());
-      await expect(startNodes(fixture.monitor, [head.id], work())).rejects.toThrow(
+      await killNodes({ monitor: fixture.monitor, operation: work() }, all);
+      await expect(startNodes({ monitor: fixture.monitor, operation: work() }, [head.id])).rejects.toThrow(
         'would then lose their data',
       );
-      await startNodes(fixture.monitor, all, work());
+      await startNodes({ monitor: fixture.monitor, operation: work() }, all);
       const now = await fixture.see(t.id, 'the replica is master', 60_000, ({ nodes }) =>
         nodes.find((n) => n.id === ahead.id && observedRole(n) === 'master'),
       );
@@ -83,8 +83,8 @@ onServers('redis:8.0', (image) => {
     await fillSlot(fixture, master, firstSlots(master, 1)[0] ?? 0, 100);
     await replicated(t);
     await fixture.monitor.queryNodes(t.id);
-    await killNodes(fixture.monitor, [master.id], work());
-    await startNodes(fixture.monitor, [master.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
     await fixture.see(t.id, 'both of its shard have all', 40_000, ({ nodes }) =>
       nodes
         .filter(({ shard }) => shard === master.shard)
@@ -96,9 +96,9 @@ onServers('redis:8.0', (image) => {
     const t = await create('replication', image);
     const [old, heir] = [headOf(t), replicasOf(t)[0]];
     if (!heir) throw new Error('a replica');
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.run(heir, 'REPLICAOF', 'NO', 'ONE');
-    const remarks = await startNodes(fixture.monitor, [old.id], work());
+    const remarks = await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     expect(remarks.map(({ what }) => render(what))).toEqual([
       expect.stringContaining(`${old.name} is now a second master in addition to ${heir.name}`),
     ]);
@@ -140,9 +140,8 @@ onServers('redis:8.0', (image) => {
     const lost = expect.stringMatching(/^Data that is only in memory will be lost: \S+ \(keys: 100\)$/);
     expect(await loss(...t.nodes)).toEqual([lost]);
     await stopNodes(
-      fixture.monitor,
+      { monitor: fixture.monitor, operation: work() },
       replicasOf(t).map(({ id }) => id),
-      work(),
     );
     expect(await loss(head)).toEqual([lost]);
     await fixture.run(head, 'CONFIG', 'SET', 'save', '900 1');
@@ -157,8 +156,8 @@ onServers('redis:8.0', (image) => {
       await put(headOf(t), 100);
       await replicated(t);
       await fixture.monitor.queryNodes(t.id);
-      await end(fixture.monitor, [headOf(t).id], work());
-      await startNodes(fixture.monitor, [headOf(t).id], work());
+      await end({ monitor: fixture.monitor, operation: work() }, [headOf(t).id]);
+      await startNodes({ monitor: fixture.monitor, operation: work() }, [headOf(t).id]);
       await keepsAll(t);
     },
   );
@@ -171,16 +170,22 @@ test.each(['the lock is lost', 'the user cancels'])(
     const master = headOf(t);
     const cancelled = new AbortController();
     let isTooLate = false;
-    const stopping = stopNodes(fixture.monitor, [master.id], {
-      signal: cancelled.signal,
-      step() {
-        isTooLate = true;
-        if (what === 'the user cancels') cancelled.abort();
+    const stopping = stopNodes(
+      {
+        monitor: fixture.monitor,
+        operation: {
+          signal: cancelled.signal,
+          step() {
+            isTooLate = true;
+            if (what === 'the user cancels') cancelled.abort();
+          },
+          async assertLockHeld() {
+            if (isTooLate && what === 'the lock is lost') throw new Error(what);
+          },
+        },
       },
-      async assertLockHeld() {
-        if (isTooLate && what === 'the lock is lost') throw new Error(what);
-      },
-    });
+      [master.id],
+    );
     await expect(stopping).rejects.toThrow(what === 'the lock is lost' ? what : Cancelled);
     expect(await fixture.run(master, 'PING')).toBe('PONG');
   },
@@ -212,11 +217,15 @@ test('a master without persistence or replicas that gets its first keys after th
 
   // Agreeing to lose the keys of one node does not extend to another.
   await expect(
-    restartNodes(fixture.monitor, [early.id, late.id], work(), { lossAcceptedNodeIds: mayLoseData }),
+    restartNodes({ monitor: fixture.monitor, operation: work() }, [early.id, late.id], {
+      lossAcceptedNodeIds: mayLoseData,
+    }),
   ).rejects.toThrow(`${late.name} was not restarted`);
   expect(await fixture.run(early, 'DBSIZE')).toBe(0);
   expect(await fixture.run(late, 'DBSIZE')).toBe(100);
 
-  await restartNodes(fixture.monitor, [late.id], work(), { lossAcceptedNodeIds: [late.id] });
+  await restartNodes({ monitor: fixture.monitor, operation: work() }, [late.id], {
+    lossAcceptedNodeIds: [late.id],
+  });
   await expect.poll(() => fixture.run(late, 'DBSIZE')).toBe(0);
 });

@@ -14,9 +14,8 @@ test('a stop asks the nodes once for each wave, not for each node', async () => 
   const t = await create('cluster', 'redis:8.0', {});
   const query = vi.spyOn(fixture.monitor, 'query');
   await stopNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation: work() },
     t.nodes.map(({ id }) => id),
-    work(),
   );
   expect(query.mock.calls.length).toBeLessThan(t.nodes.length);
   query.mockRestore();

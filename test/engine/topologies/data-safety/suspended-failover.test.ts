@@ -109,7 +109,7 @@ test('a sentinel that hangs without a lookup is named instead of awaited', {
   // A server is discovered only if it has answered once.
   await project.look('s');
   await project.docker('kill', '-s', 'STOP', project.name('s'));
-  const remarks = await unpauseNodes(project.monitor, [project.node('a').id], work());
+  const remarks = await unpauseNodes({ monitor: project.monitor, operation: work() }, [project.node('a').id]);
   expect(remarks.map(({ what }) => render(what))).toEqual([
     expect.stringMatching(/may still finish a failover.*-s is not responding/),
   ]);
@@ -122,7 +122,7 @@ test('unpausing a sentinel cancels its failover if the master is back', { tags: 
   await project.docker('unpause', project.name('a'), project.name('t'));
   await sleep(2100);
   await project.look('s');
-  await unpauseNodes(project.monitor, [project.node('s').id], work());
+  await unpauseNodes({ monitor: project.monitor, operation: work() }, [project.node('s').id]);
   await expectNoFailover(project);
 });
 

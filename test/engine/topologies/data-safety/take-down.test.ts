@@ -74,7 +74,7 @@ onServers('redis:8.8', (image) => {
     const t = await create('sentinel', image, { replicas: 1, ...quickFailover(1000) });
     const mend = await cutLink(t, replica(t));
     await put(headOf(t), 100);
-    await restartNodes(monitor, [headOf(t).id], slowStart(headOf(t).name, 4));
+    await restartNodes({ monitor, operation: slowStart(headOf(t).name, 4) }, [headOf(t).id]);
     expect(await masterNow(t)).toBe(headOf(t).name);
     await mend();
     await endsWith(t, 100);
@@ -97,10 +97,10 @@ onServers('redis:8.8', (image) => {
     await fixture.run(behind, 'CONFIG', 'SET', 'replica-priority', '7');
     const mend = await cutLink(t, behind);
     await put(headOf(t), 100);
-    await stopNodes(monitor, [headOf(t).id], work());
+    await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
     await expect.poll(() => masterNow(t), { timeout: 30_000 }).toBe(complete.name);
     await mend();
-    await startNodes(monitor, [headOf(t).id], work());
+    await startNodes({ monitor, operation: work() }, [headOf(t).id]);
     await endsWith(t, 100);
     expect(await setting(behind, 'replica-priority')).toBe('7');
     const file = await readRegularFile(
@@ -115,13 +115,13 @@ onServers('redis:8.8', (image) => {
     const t = await create('sentinel', image, { replicas: 1, ...quickFailover(500) });
     await put(headOf(t), 100);
     await replicated(t);
-    await stopNodes(monitor, [headOf(t).id], work());
+    await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
     await expect.poll(() => masterNow(t), { timeout: 30_000, interval: 20 }).toBe(replica(t).name);
     let seen: string[] = [];
     const atStart = faultAt(new RegExp(`^Starting ${headOf(t).name}$`), () => {
       seen = allSentinelViews(fixture.get(t.id)).map(({ view }) => `${view.masterPort} ${view.flags}`);
     });
-    await startNodes(monitor, [headOf(t).id], atStart);
+    await startNodes({ monitor, operation: atStart }, [headOf(t).id]);
     expect(seen).toEqual(sentinelsOf(t).map(() => `${replica(t).port} master`));
     await endsWith(t, 100);
     expect(await masterNow(t)).toBe(replica(t).name);
@@ -131,10 +131,12 @@ onServers('redis:8.8', (image) => {
     const t = await create('cluster', image, { nodeTimeoutMs: 2000 });
     const mend = await cutLink(t, replica(t));
     await fillSlot(fixture, headOf(t), firstSlots(headOf(t), 1)[0] ?? 0, 100);
-    expect(said(await stopNodes(monitor, [headOf(t).id], work()))).toContain('so it is not promoted');
+    expect(said(await stopNodes({ monitor, operation: work() }, [headOf(t).id]))).toContain(
+      'so it is not promoted',
+    );
     await sleep(6000);
     expect(await fixture.run(replica(t), 'ROLE')).toContain('slave');
-    await startNodes(monitor, [headOf(t).id], work());
+    await startNodes({ monitor, operation: work() }, [headOf(t).id]);
     await mend();
     await endsWith(t, 100);
     expect(await setting(replica(t), 'cluster-replica-no-failover')).toBe('no');
@@ -165,13 +167,13 @@ onEveryServer('redis:8.8', (image) => {
         ...half,
       );
       for (const one of [from, to]) {
-        if (how === 'restart') await restartNodes(monitor, [one.id], slowStart(one.name, 5));
+        if (how === 'restart') await restartNodes({ monitor, operation: slowStart(one.name, 5) }, [one.id]);
         else {
-          await stopNodes(monitor, [one.id], work());
+          await stopNodes({ monitor, operation: work() }, [one.id]);
           await fixture.see(t.id, 'a failover', 30_000, ({ nodes }) =>
             nodes.some((n) => n.shard === one.shard && observedRole(n) === 'master'),
           );
-          await startNodes(monitor, [one.id], work());
+          await startNodes({ monitor, operation: work() }, [one.id]);
         }
         await fixture.see(t.id, 'a healthy cluster', 40_000, ({ nodes }) =>
           nodes.every(
@@ -211,7 +213,7 @@ onEveryServer('redis:8.8', (image) => {
             .then(() => sleep(1));
         own.close();
       })();
-      const remarks = await restartNodes(monitor, [head.id], work()).finally(() => {
+      const remarks = await restartNodes({ monitor, operation: work() }, [head.id]).finally(() => {
         isBusy = false;
       });
       await deleting;
@@ -242,7 +244,7 @@ testRows<['aof' | 'rdb', string, string]>([
         await writeContainerFiles(engine, requireContainer(head).id, folder, [{ ...older, path }]);
     },
   };
-  await expect(restartNodes(monitor, [head.id], operation)).rejects.toThrow(DataNotLoadedFailure);
+  await expect(restartNodes({ monitor, operation }, [head.id])).rejects.toThrow(DataNotLoadedFailure);
 });
 
 test('a replica that is only behind by pings still replaces a stopped master', {
@@ -253,7 +255,7 @@ test('a replica that is only behind by pings still replaces a stopped master', {
   await replicated(t);
   await cutLink(t, replica(t));
   await fixture.run(headOf(t), 'PUBLISH', 'channel', 'no data');
-  expect(said(await stopNodes(monitor, [headOf(t).id], work()))).toBe('');
+  expect(said(await stopNodes({ monitor, operation: work() }, [headOf(t).id]))).toBe('');
   await expect.poll(() => masterNow(t), { timeout: 30_000 }).toBe(replica(t).name);
 });
 
@@ -261,9 +263,9 @@ test('with acceptLoss, stopping a master lets the sentinels promote a replica th
   const t = await create('sentinel', 'redis:8.0', { replicas: 1, ...quickFailover(2000) });
   await cutLink(t, replica(t));
   await put(headOf(t), 100);
-  await stopNodes(monitor, [headOf(t).id], { ...work(), acceptLoss: true });
+  await stopNodes({ monitor, operation: { ...work(), acceptLoss: true } }, [headOf(t).id]);
   await expect.poll(() => masterNow(t), { timeout: 30_000 }).toBe(replica(t).name);
-  await startNodes(monitor, [headOf(t).id], work());
+  await startNodes({ monitor, operation: work() }, [headOf(t).id]);
 });
 
 testRows<[string, typeof killNodes, typeof startNodes]>([
@@ -277,11 +279,13 @@ testRows<[string, typeof killNodes, typeof startNodes]>([
       ...quickFailover(1000),
       failoverTimeoutMs: 1000,
     });
-    await away(monitor, [replica(t).id], work());
+    await away({ monitor, operation: work() }, [replica(t).id]);
     if (how === 'paused') await fixture.run(headOf(t), 'CLIENT', 'KILL', 'TYPE', 'replica');
     await put(headOf(t), 100);
-    await stopNodes(monitor, [headOf(t).id], work());
-    expect(said(await back(monitor, [replica(t).id], work()))).toContain('so it is not promoted');
+    await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
+    expect(said(await back({ monitor, operation: work() }, [replica(t).id]))).toContain(
+      'so it is not promoted',
+    );
     await sleep(5000);
     expect(await fixture.run(replica(t), 'ROLE')).toContain('slave');
     const findings = await repairer.wrong(t.id);
@@ -300,9 +304,9 @@ test('a master is not started over a replica that somebody else let take over wi
     ...quickFailover(1000),
     failoverTimeoutMs: 1000,
   });
-  await stopNodes(monitor, [replica(t).id], work());
+  await stopNodes({ monitor, operation: work() }, [replica(t).id]);
   await put(headOf(t), 100);
-  await stopNodes(monitor, [headOf(t).id], work());
+  await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
   execFileSync('docker', ['start', requireContainer(replica(t)).id]);
   await fixture.see(
     t.id,
@@ -310,16 +314,18 @@ test('a master is not started over a replica that somebody else let take over wi
     40_000,
     (now) => masterChosenBySentinels(now)?.id === replica(t).id,
   );
-  await expect(startNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossNotAcceptedFailure);
-  await startNodes(monitor, [headOf(t).id], { ...work(), acceptLoss: true });
+  await expect(startNodes({ monitor, operation: work() }, [headOf(t).id])).rejects.toThrow(
+    LossNotAcceptedFailure,
+  );
+  await startNodes({ monitor, operation: { ...work(), acceptLoss: true } }, [headOf(t).id]);
   expect(await records(t)).toEqual([]);
 });
 
 test('a stopped master that the sentinels have replaced accepts no write when it returns', async () => {
   const t = await create('sentinel', 'redis:8.0', quickFailover(1000));
-  await stopNodes(monitor, [headOf(t).id], work());
+  await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
   await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels);
-  await startNodes(monitor, [headOf(t).id], work());
+  await startNodes({ monitor, operation: work() }, [headOf(t).id]);
   await expect
     .poll(() => fixture.run(headOf(t), 'SET', 'k', 'v').catch(String), { timeout: 3000 })
     .toContain('READONLY');
@@ -333,9 +339,9 @@ test('a replica and sentinels that an interrupted restart has left held back are
   const assertLockHeld = async () => {
     if ((await records(t)).length > sentinelsOf(t).length + 1) throw new LockLostFailure(text('gone'));
   };
-  await expect(restartNodes(monitor, [headOf(t).id], { ...operation, assertLockHeld })).rejects.toThrow(
-    'gone',
-  );
+  await expect(
+    restartNodes({ monitor, operation: { ...operation, assertLockHeld } }, [headOf(t).id]),
+  ).rejects.toThrow('gone');
   const finding = (await repairer.wrong(t.id)).find(({ rule }) => rule === 'held-back');
   expect(finding?.nodes).toEqual([replica(t), ...sentinelsOf(t)].map(({ id }) => id));
   if (finding?.remedy.kind !== 'action') throw new Error('no repair');
@@ -351,7 +357,9 @@ test('a master without persistence is not stopped while its replica lacks some o
   await replicated(t);
   await cutLink(t, replica(t));
   await put(headOf(t), 100);
-  await expect(stopNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossNotAcceptedFailure);
+  await expect(stopNodes({ monitor, operation: work() }, [headOf(t).id])).rejects.toThrow(
+    LossNotAcceptedFailure,
+  );
   expect(await fixture.run(headOf(t), 'SET', 'still', 'writable')).toBe('OK');
 });
 
@@ -374,7 +382,7 @@ test.each([
     await expect.poll(() => fixture.run(head, 'INFO', 'persistence')).toContain('rdb_last_bgsave_status:err');
   }
   const all = t.nodes.map(({ id }) => id);
-  await expect(stopNodes(monitor, all, work())).rejects.toThrow('cannot save its data');
+  await expect(stopNodes({ monitor, operation: work() }, all)).rejects.toThrow('cannot save its data');
   for (const one of t.nodes) expect(await fixture.run(one, 'DBSIZE')).toBe(100);
 });
 
@@ -387,10 +395,10 @@ testRows([forRelease(['redis:8.6']), ['valkey/valkey:9.1']])(
     await plant(fixture, slot, owner, holder, await fillSlot(fixture, owner, slot, 1), 'v');
     await fixture.run(holder, 'CLUSTER', 'SETSLOT', `${slot}`, 'STABLE');
     for (const action of [stopNodes, restartNodes])
-      await expect(action(monitor, [holder.id], work())).rejects.toThrow(
+      await expect(action({ monitor, operation: work() }, [holder.id])).rejects.toThrow(
         'would delete them at its next start (keys: 1)',
       );
-    const failover = runFailover(monitor, t.id, holder.id, work());
+    const failover = runFailover({ monitor, operation: work() }, t.id, holder.id);
     if (image.startsWith('valkey')) await expect(failover).rejects.toThrow('a failover would delete them');
     else await failover;
   },
@@ -425,10 +433,10 @@ testRows<[string, string, string | undefined]>([
     ['SET', 'b', '1'],
     ['EXEC'],
   ]);
-  if (how === 'restarted') await restartNodes(monitor, [head.id], work());
+  if (how === 'restarted') await restartNodes({ monitor, operation: work() }, [head.id]);
   else {
-    await killNodes(monitor, [head.id], work());
-    await startNodes(monitor, [head.id], work());
+    await killNodes({ monitor, operation: work() }, [head.id]);
+    await startNodes({ monitor, operation: work() }, [head.id]);
   }
   await expect.poll(() => fixture.run(head, 'DBSIZE').catch(String)).toBe(2);
 });
@@ -442,8 +450,8 @@ testRows([['start'], forRelease(['repair'])])(
       extraConfig: ['min-replicas-to-write 1'],
     });
     await put(headOf(t), 100);
-    await stopNodes(monitor, [headOf(t).id], work());
-    if (how === 'start') await startNodes(monitor, [headOf(t).id], work());
+    await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
+    if (how === 'start') await startNodes({ monitor, operation: work() }, [headOf(t).id]);
     else await repairer.repair(t.id, { kind: 'startNodes', nodes: [headOf(t).id] });
     await expect.poll(() => fixture.run(replica(t), 'SET', 'k:0', 'new').catch(String)).toBe('OK');
     await endsWith(t, 100);

@@ -53,7 +53,7 @@ testRows<['sentinel' | 'cluster', 'we' | 'Docker', string, Partial<Spec>]>([
     await isReplaced();
     const before = counter.acknowledged;
     await succeed(...command.split(' '), t.name);
-    await waitUntilTopologyVerified(monitor, t.id, 60_000, work());
+    await waitUntilTopologyVerified({ monitor, operation: work() }, t.id, 60_000);
     expect(await counter.stop()).toBe(before);
     expect(await fixture.run(master, 'INFO', 'replication')).toContain('role:slave');
     // Docker's pause is a crash to the others, so the write that was under way may be missing.

@@ -59,10 +59,11 @@ async function blueprint(
   const engine = await fixture.engine();
   const server = await readServerVersion(engine, image, new AbortController().signal);
   // Changed after it was made: the export must say what the nodes say, not what was asked for.
-  if (shape === 'cluster') await setAnnouncedEndpoints(fixture.monitor, topology.id, 'host', work());
+  if (shape === 'cluster')
+    await setAnnouncedEndpoints({ monitor: fixture.monitor, operation: work() }, topology.id, 'host');
   const made = buildExportBlueprint(fixture.get(topology.id), { server, password: true });
   if (forHost) expect(new Set(made.nodes.map(({ address }) => address))).toEqual(new Set(['127.0.0.1']));
-  await removeTopology(fixture.monitor, topology.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   return { made, secrets };
 }
 

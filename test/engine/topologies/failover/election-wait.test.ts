@@ -20,7 +20,7 @@ const NODE_TIMEOUT_MS = 3000;
 async function shardOn(image: string, extraConfig: string[] = []) {
   const changes = { replicasPerMaster: 2, nodeTimeoutMs: NODE_TIMEOUT_MS, extraConfig };
   const t = await fixture.create(await fixture.spec('cluster', image, changes));
-  onTestFinished(() => removeTopology(fixture.monitor, t.id, work()));
+  onTestFinished(() => removeTopology({ monitor: fixture.monitor, operation: work() }, t.id));
   const { master, replicas: [a, b] = [] } = topologyStructure(t).shards[0] ?? {};
   if (!master || !a || !b) throw new Error('the shard is incomplete');
   async function elect(node: NodeSnapshot): Promise<void> {
@@ -43,7 +43,7 @@ async function shardOn(image: string, extraConfig: string[] = []) {
       seconds = Number(announced);
       writing = longestWriteMs(from, (seconds - 1.5) * 1000);
     };
-    await runFailover(fixture.monitor, t.id, to.id, { ...work(), step });
+    await runFailover({ monitor: fixture.monitor, operation: { ...work(), step } }, t.id, to.id);
     expect(await writing).toBeLessThan(2000);
     expect(await fixture.run(to, 'ROLE')).toContain('master');
     return seconds;

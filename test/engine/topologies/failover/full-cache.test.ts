@@ -46,7 +46,9 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru']), forRelease(['noeviction
     const t = await create('replication', 'redis:8.0', policy, { replicas: 1 });
     const [first, second] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
     await fill(first);
-    expect(await runFailover(fixture.monitor, t.id, undefined, work())).toMatchObject({ to: second.name });
+    expect(await runFailover({ monitor: fixture.monitor, operation: work() }, t.id, undefined)).toMatchObject(
+      { to: second.name },
+    );
     await fill(second);
     await succeed('kill', t.name, second.name);
     await succeed('failover', t.name, '--yes');

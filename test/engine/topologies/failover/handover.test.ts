@@ -78,7 +78,7 @@ test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause 
 }, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:6.2'));
   const seen = await underWrite(fixture.monitor, t.id, 500, () =>
-    runFailover(fixture.monitor, t.id, lastReplica(t.id).id, work()),
+    runFailover({ monitor: fixture.monitor, operation: work() }, t.id, lastReplica(t.id).id),
   );
   expect(seen.lost).toBe(0);
   expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
@@ -90,7 +90,7 @@ async function expectHandover(shape: TopologyShape, image: string): Promise<void
   expect(watch.told(t.id)).toEqual([]);
   const chosen = lastReplica(t.id);
   const seen = await underWrite(fixture.monitor, t.id, 500, () =>
-    runFailover(fixture.monitor, t.id, chosen.id, work()),
+    runFailover({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id),
   );
   expect(seen.result.to).toBe(chosen.name);
   expect(seen.result.lostBytes).toBe(0);
@@ -125,7 +125,7 @@ async function expectHandover(shape: TopologyShape, image: string): Promise<void
     await expect.poll(views, { timeout: 30_000, interval: 250 }).toEqual([settled, settled, settled]);
   }
   await watch.expect(t.id, [], 45_000);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 }
 
 onEveryServer('redis:8.8', (image) => {
@@ -146,12 +146,12 @@ test('cluster: three failovers in quick succession lose no write, and writers wa
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 4000 }));
   for (let i = 0; i < 3; i++) {
     const seen = await underWrite(fixture.monitor, t.id, 100, (master) =>
-      runFailover(fixture.monitor, t.id, master.id, work()),
+      runFailover({ monitor: fixture.monitor, operation: work() }, t.id, master.id),
     );
     expect(seen.lost).toBe(0);
     expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
   }
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('replication: a failover that refuses writes instead of pausing them loses none, and restores the setting', {
@@ -172,7 +172,7 @@ test('replication: a failover that refuses writes instead of pausing them loses 
     'min-replicas-to-write',
     '0',
   ]);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('a lone sentinel monitors the new master', { tags: ['release'] }, async () => {
@@ -183,13 +183,13 @@ test('a lone sentinel monitors the new master', { tags: ['release'] }, async () 
   });
   const t = await fixture.create(spec, { password: 'p w' });
   const seen = await underWrite(fixture.monitor, t.id, 500, (m) =>
-    runFailover(fixture.monitor, t.id, m.id, work()),
+    runFailover({ monitor: fixture.monitor, operation: work() }, t.id, m.id),
   );
   expect(seen.lost).toBe(0);
   expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
   const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
@@ -210,15 +210,17 @@ describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentine
         expect(String(await fixture.run(before, 'INFO', 'clients'))).toMatch(/blocked_clients:0/);
       };
       const cancelled = work((step, cancel) => step.startsWith('Failing over') && cancel());
-      await expect(runFailover(fixture.monitor, t.id, chosen.id, cancelled)).rejects.toBeInstanceOf(
-        Cancelled,
-      );
+      await expect(
+        runFailover({ monitor: fixture.monitor, operation: cancelled }, t.id, chosen.id),
+      ).rejects.toBeInstanceOf(Cancelled);
       await unchanged();
 
-      await pauseNodes(fixture.monitor, [chosen.id], work());
-      const paused = await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()));
+      await pauseNodes({ monitor: fixture.monitor, operation: work() }, [chosen.id]);
+      const paused = await failureOf(
+        runFailover({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id),
+      );
       expect(paused.message).toContain(chosen.name);
-      await unpauseNodes(fixture.monitor, [chosen.id], work());
+      await unpauseNodes({ monitor: fixture.monitor, operation: work() }, [chosen.id]);
       await fixture.see(
         t.id,
         'answers again',
@@ -230,7 +232,7 @@ describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentine
       // It answers us and says that its link is up, but nothing of its master comes through any more.
       const cut = await cutOff(chosen, before);
       const seen = await underWrite(fixture.monitor, t.id, 300, () =>
-        failureOf(runFailover(fixture.monitor, t.id, chosen.id, work())),
+        failureOf(runFailover({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id)),
       );
       await cut.undo();
       expect(seen.result.message).toContain(`${chosen.name} cannot take over`);
@@ -245,10 +247,10 @@ describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentine
       await expect.poll(() => offsetOf(chosen), { timeout: 40_000 }).toBeGreaterThanOrEqual(written);
       await fixture.see(t.id, 'recovered', 30_000, (s) => topologyHealth(s).level === 'ok');
       const after = await underWrite(fixture.monitor, t.id, 300, () =>
-        runFailover(fixture.monitor, t.id, chosen.id, work()),
+        runFailover({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id),
       );
       expect([after.result.to, after.lost]).toEqual([chosen.name, 0]);
-      await removeTopology(fixture.monitor, t.id, work());
+      await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     });
   },
 );
@@ -256,15 +258,15 @@ describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentine
 test('replication: the master is dead; a replica is promoted, and the master comes back as a replica', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'valkey/valkey:8.1'));
   const old = node(t, (n) => observedRole(n) === 'master');
-  await killNodes(fixture.monitor, [old.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   const now = await fixture.monitor.queryNodes(t.id);
   if (!now) throw new Error('it is there');
   const chosen = lastReplica(t.id);
   const plan = planFailover(now, chosen.id);
   expect(plan).toMatchObject({ kind: 'cannot', promotions: [{ method: 'promote', behindBytes: 0 }] });
-  expect((await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()))).message).toContain(
-    'unavailable',
-  );
+  expect(
+    (await failureOf(runFailover({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id))).message,
+  ).toContain('unavailable');
   const result = await runPromotion(
     { monitor: fixture.monitor, operation: work() },
     t.id,
@@ -272,10 +274,10 @@ test('replication: the master is dead; a replica is promoted, and the master com
     'promote',
   );
   expect(result).toMatchObject({ to: chosen.name, from: old.name, lostBytes: undefined });
-  await startNodes(fixture.monitor, [old.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
   expect(observedRole(node(fixture.get(t.id), (n) => n.id === old.id))).toBe('replica');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('sentinel: the master is dead and nobody has noticed; a replica is promoted, the sentinels follow', async () => {
@@ -283,16 +285,16 @@ test('sentinel: the master is dead and nobody has noticed; a replica is promoted
     await fixture.spec('sentinel', 'valkey/valkey:9.1', { downAfterMs: 60_000 }),
   );
   const old = node(t, (n) => observedRole(n) === 'master');
-  await killNodes(fixture.monitor, [old.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   const chosen = lastReplica(t.id);
   await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id, 'promote');
   const named = await fixture.monitor.queryNodes(t.id);
   const views = named?.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views : []));
   expect(views?.map((v) => v.masterPort)).toEqual([chosen.port, chosen.port, chosen.port]);
-  await startNodes(fixture.monitor, [old.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   await fixture.see(t.id, 'healthy', 30_000, (s) => topologyHealth(s).level === 'ok');
   expect(observedRole(node(fixture.get(t.id), (n) => n.id === old.id))).toBe('replica');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('replication: a replica that was stopped meanwhile comes back as one of the new master', {
@@ -301,23 +303,23 @@ test('replication: a replica that was stopped meanwhile comes back as one of the
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   const [chosen, other] = topologyStructure(t).shards[0]?.replicas ?? [];
   if (!chosen || !other) throw new Error('two replicas');
-  await killNodes(fixture.monitor, [other.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [other.id]);
   const seen = await underWrite(fixture.monitor, t.id, 200, () =>
-    runFailover(fixture.monitor, t.id, chosen.id, work()),
+    runFailover({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id),
   );
   expect(seen.lost).toBe(0);
-  await startNodes(fixture.monitor, [other.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [other.id]);
   await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
   const { answer } = node(fixture.get(t.id), (n) => n.id === other.id);
   expect(answer.kind === 'data' && answer.replication).toMatchObject({ masterPort: chosen.port });
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('cluster: a dead master is replaced with FORCE, and with TAKEOVER only once most masters are dead', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 15_000 }));
   const [one, two, three] = topologyStructure(t).shards;
   if (!one?.master || !two?.master || !three?.master) throw new Error('three shards');
-  await killNodes(fixture.monitor, [one.master.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [one.master.id]);
   const chosen = one.replicas[0];
   if (!chosen) throw new Error('a replica');
   await fixture.monitor.queryNodes(t.id);
@@ -335,7 +337,7 @@ test('cluster: a dead master is replaced with FORCE, and with TAKEOVER only once
     'force',
   );
   expect(forced.to).toBe(chosen.name);
-  await killNodes(fixture.monitor, [two.master.id, three.master.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [two.master.id, three.master.id]);
   const next = two.replicas[0];
   if (!next) throw new Error('a replica');
   const now = await fixture.monitor.queryNodes(t.id);
@@ -347,5 +349,5 @@ test('cluster: a dead master is replaced with FORCE, and with TAKEOVER only once
     'takeover',
   );
   expect(taken.to).toBe(next.name);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

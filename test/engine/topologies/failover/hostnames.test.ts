@@ -40,7 +40,7 @@ async function failOverTo(name: string, nodes: number) {
     await hand.monitor.refresh();
     return hand.of(name).nodes.length === nodes || hand.inShort(hand.of(name)).join();
   });
-  return runFailover(hand.monitor, hand.of(name).id, hand.node(name).id, work());
+  return runFailover({ monitor: hand.monitor, operation: work() }, hand.of(name).id, hand.node(name).id);
 }
 
 test.for([1, 2])(

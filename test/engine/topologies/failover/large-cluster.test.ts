@@ -12,6 +12,6 @@ test('a failover succeeds in a cluster of 15 masters, where most nodes seldom he
 }, async () => {
   // More ports than a block has: these are above all blocks (lab/port-blocks.ts).
   const t = await create('cluster', 'redis:8.0', { masters: 15, nodeTimeoutMs: 60_000, firstPort: 22_650 });
-  const { from } = await runFailover(fixture.monitor, t.id, headOf(t).id, work());
+  const { from } = await runFailover({ monitor: fixture.monitor, operation: work() }, t.id, headOf(t).id);
   expect(from).toBe(headOf(t).name);
 });

@@ -116,7 +116,9 @@ test(
   async () => {
     const { id, master, outcome } = await promoted(false);
     expect(outcome.unreconfiguredOldMaster).toBe(hand.node(master).name);
-    expect(await startNodes(hand.monitor, [hand.node(master).id], work())).toEqual([]);
+    expect(await startNodes({ monitor: hand.monitor, operation: work() }, [hand.node(master).id])).toEqual(
+      [],
+    );
     await hand.monitor.queryNodes(id);
     expect(observedRole(hand.node(master))).toBe('replica');
   },

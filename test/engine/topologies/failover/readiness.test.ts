@@ -44,7 +44,9 @@ test.for([
   ],
 ] as const)('a failover is refused after the %s ran %s', async ([role, change, undo, cause, canAccept]) => {
   await fixture.run(nodes[role], ...change.split(' '));
-  const error = await runFailover(fixture.monitor, id, undefined, work()).catch((e: unknown) => e);
+  const error = await runFailover({ monitor: fixture.monitor, operation: work() }, id, undefined).catch(
+    (e: unknown) => e,
+  );
   await fixture.run(nodes[role], ...undo.split(' '));
   expect(String(error)).toContain(cause);
   expect(error instanceof LossNotAcceptedFailure).toBe(canAccept);
@@ -53,7 +55,11 @@ test.for([
 
 test('an accepted eviction is reported instead of "nothing was lost"', async () => {
   await fixture.run(nodes.replica, 'CONFIG', 'SET', 'maxmemory', '5mb', 'maxmemory-policy', 'allkeys-lru');
-  const outcome = await runFailover(fixture.monitor, id, undefined, { ...work(), acceptLoss: true });
+  const outcome = await runFailover(
+    { monitor: fixture.monitor, operation: { ...work(), acceptLoss: true } },
+    id,
+    undefined,
+  );
   expect(outcome.evictedKeys).toBeGreaterThan(1000);
   const message = render(describeFailoverOutcome(outcome));
   expect(message).toMatch(/evicted [\d,]+ keys.*differs from .* in: maxmemory, maxmemory-policy/);
@@ -75,7 +81,7 @@ test('a failover is refused if the sentinels cannot use the replica', async () =
     })
     .toContain('s_down');
   await expect(
-    runFailover(fixture.monitor, t.id, undefined, { ...work(), acceptLoss: true }),
+    runFailover({ monitor: fixture.monitor, operation: { ...work(), acceptLoss: true } }, t.id, undefined),
   ).rejects.toThrow(`The sentinels consider ${replica.name} down`);
   expect(await fixture.run(replica, 'ROLE')).toContain('slave');
 });

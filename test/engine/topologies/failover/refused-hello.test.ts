@@ -12,7 +12,7 @@ test('sentinels that reject our hello message still learn of the new master', as
   for (const sentinel of sentinels) await fixture.run(sentinel, 'ACL', 'SETUSER', 'default', '-publish');
   const [replica] = shards[0]?.replicas ?? [];
 
-  await runFailover(fixture.monitor, topology.id, replica?.id ?? '', work());
+  await runFailover({ monitor: fixture.monitor, operation: work() }, topology.id, replica?.id ?? '');
 
   for (const sentinel of sentinels)
     expect(await fixture.run(sentinel, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', topology.name)).toEqual([

@@ -48,7 +48,7 @@ export async function unwatched(lab: Fixture, shape: TopologyShape, image: strin
       { monitor: lab.monitor, operation: work() },
       saved.filter((backup) => backup.topology.id === id),
     );
-    await removeTopology(lab.monitor, id, work());
+    await removeTopology({ monitor: lab.monitor, operation: work() }, id);
   }, 60_000);
   const master = headOf(topology);
   const replicas = replicasOf(topology);

@@ -69,7 +69,7 @@ test('a cluster starts again, whoever restarts it', async () => {
   const nodes = fixture.get(cluster).nodes;
   await rewrite(nodes);
   const ids = nodes.map((n) => n.id);
-  await restartNodes(fixture.monitor, ids, work());
+  await restartNodes({ monitor: fixture.monitor, operation: work() }, ids);
   await well(cluster);
   await rewrite(nodes);
   await docker('restart', ...containers(nodes));
@@ -82,11 +82,11 @@ test('sentinels fail over, and both masters start again', { tags: ['release'] },
   const { id } = await fixture.create(await fixture.spec('sentinel', image, quick));
   const [old] = dataNodes(fixture.get(id));
   if (!old) throw new Error('no master');
-  await killNodes(fixture.monitor, [old.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   await fixture.see(id, 'a new master', 30_000, (t) =>
     t.nodes.some((n) => n.id !== old.id && observedRole(n) === 'master'),
   );
-  await startNodes(fixture.monitor, [old.id], work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   await fixture.see(id, 'a replica of it', 30_000, (t) =>
     t.nodes.some((n) => n.id === old.id && observedRole(n) === 'replica'),
   );
@@ -104,7 +104,7 @@ test('a module that only the image’s own command loads is there, also after a 
   await rewrite(nodes);
   await docker('restart', ...containers(nodes));
   await well(id);
-  await removeTopology(fixture.monitor, id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   await docker('rmi', tag);
 });
 
@@ -134,10 +134,10 @@ test('a node from 1.0.0 that loads its modules twice can be started by us, and b
   const nodes = [node().id];
   await rewrite([node()]);
   await madeBefore(node());
-  await startNodes(fixture.monitor, nodes, work());
+  await startNodes({ monitor: fixture.monitor, operation: work() }, nodes);
   await well(cluster);
   await rewrite([node()]);
-  await restartNodes(fixture.monitor, nodes, work());
+  await restartNodes({ monitor: fixture.monitor, operation: work() }, nodes);
   await well(cluster);
 
   await rewrite([node()]);
@@ -211,7 +211,7 @@ test('a server made by hand has the finding, unless its file alone loads the mod
 test('exported servers start again', { tags: ['docker', 'release'] }, async () => {
   const { id } = await fixture.create(await fixture.spec('replication', image, { image, replicas: 1 }));
   const blueprint = await readExportBlueprint(fixture.monitor, id, work().signal);
-  await removeTopology(fixture.monitor, id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   const [{ name = '', port = 0 } = {}] = blueprint.nodes;
   const survives = async (container: string) => {
     const cli = (...args: string[]) =>

@@ -74,10 +74,15 @@ test('search indexes come back whole, on replicas too, after a canceled restore,
   await run(master, 'FT.CREATE later SCHEMA word TEXT');
 
   const canceled = work((step, cancel) => step.startsWith('Restoring keys') && cancel());
-  await expect(restoreBackup(fixture.monitor, backup, t.id, canceled)).rejects.toThrow(Cancelled);
+  await expect(
+    restoreBackup({ monitor: fixture.monitor, operation: canceled }, backup, t.id),
+  ).rejects.toThrow(Cancelled);
   expect(await run(master, 'FT._LIST')).toEqual(['later']);
 
-  expect(await restoreBackup(fixture.monitor, backup, t.id, work())).toEqual({ keys: 1, expired: 0 });
+  expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id)).toEqual({
+    keys: 1,
+    expired: 0,
+  });
   for (const at of t.nodes) {
     expect(await search(at)).toEqual([1, 'p:1']);
     expect(await run(at, 'FT._LIST')).toEqual(['people']);
@@ -85,7 +90,7 @@ test('search indexes come back whole, on replicas too, after a canceled restore,
   }
 
   const cluster = await createCluster();
-  await restoreBackup(fixture.monitor, backup, cluster.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, cluster.id);
   for (const at of cluster.nodes) expect(await run(at, 'FT._LIST')).toEqual(['people']);
 });
 
@@ -94,12 +99,12 @@ test('without DEBUG, an index that is there stays, and one that is not is named 
   for (const line of INDEX) await run(master, line);
   const backup = await backUp(t);
   await run(master, 'RENAME p:1 p:2');
-  await restoreBackup(fixture.monitor, backup, t.id, work());
+  await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id);
   expect(await search(master)).toEqual([1, 'p:1']);
 
   await run(master, 'FT.DROPINDEX people');
   const operation = work();
-  await expect(restoreBackup(fixture.monitor, backup, t.id, operation)).rejects.toThrow(
+  await expect(restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id)).rejects.toThrow(
     'indexes people cannot be restored',
   );
   expect(operation.steps).not.toContain('Deleting the current data');
@@ -111,15 +116,22 @@ test('a time-series rule goes on with its current bucket, and is named if a clus
     await run(master, `TS.${line}`);
   const backup = await backUp(t);
   await run(master, 'FLUSHALL');
-  expect(await restoreBackup(fixture.monitor, backup, t.id, work())).toEqual({ keys: 2, expired: 0 });
+  expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id)).toEqual({
+    keys: 2,
+    expired: 0,
+  });
   await run(master, 'TS.MADD raw 2 7 raw 11 1');
   for (const at of t.nodes) await expect.poll(() => run(at, 'TS.RANGE sums - +')).toEqual([[0, '12']]);
 
   const { id } = await createCluster();
-  await expect(restoreBackup(fixture.monitor, backup, id, work())).rejects.toThrow(
+  await expect(restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, id)).rejects.toThrow(
     'raw → sums cannot be restored',
   );
-  const accepted = await restoreBackup(fixture.monitor, backup, id, { ...work(), acceptLoss: true });
+  const accepted = await restoreBackup(
+    { monitor: fixture.monitor, operation: { ...work(), acceptLoss: true } },
+    backup,
+    id,
+  );
   expect([accepted.keys, accepted.remarks?.length]).toEqual([2, 1]);
 });
 

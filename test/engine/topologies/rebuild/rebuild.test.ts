@@ -44,7 +44,7 @@ async function create(
   for (const { container } of earlier ? nodeSpecsOf(spec) : [])
     await createVolume(engine, { name: `${container}-${id.slice(0, 8)}`, labels });
   await fixture.monitor.relist();
-  await createTopology(fixture.monitor, spec, createSecrets(spec), work(), { id });
+  await createTopology({ monitor: fixture.monitor, operation: work() }, spec, createSecrets(spec), { id });
   await write(id, 'k');
   return fixture.get(id);
 }
@@ -90,7 +90,7 @@ async function pruneNetwork({ name }: TopologySnapshot): Promise<void> {
 }
 
 async function kill({ id }: NodeSnapshot): Promise<void> {
-  await killNodes(fixture.monitor, [id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [id]);
   await expect
     .poll(
       async () => {
@@ -208,11 +208,11 @@ test('if all containers are gone, a master that died before it saved does not wi
 }, async () => {
   const t = await create('replication', { persistence: 'rdb', replicas: 1 });
   // The new master's snapshot is then from the history of the old one.
-  await runFailover(fixture.monitor, t.id, fixture.master(t.id).id, work());
+  await runFailover({ monitor: fixture.monitor, operation: work() }, t.id, fixture.master(t.id).id);
   await write(t.id, 'later');
   const master = fixture.master(t.id);
   await kill(master);
-  await stopNodes(fixture.monitor, [node(t, (n) => n.id !== master.id).id], work());
+  await stopNodes({ monitor: fixture.monitor, operation: work() }, [node(t, (n) => n.id !== master.id).id]);
   await pruneContainers(t.id);
   await up(t);
   expect(await keys(t.id)).toBe(2 * KEYS);
@@ -234,7 +234,7 @@ test('a topology that lost its first node with its volume is still complete', {
 }, async () => {
   const t = await create('replication', { replicas: 1 });
   const first = fixture.master(t.id);
-  await runFailover(fixture.monitor, t.id, first.id, work());
+  await runFailover({ monitor: fixture.monitor, operation: work() }, t.id, first.id);
   await kill(first);
   await pruneContainers(t.id);
   await removeVolume(await fixture.engine(), first.container?.volumeName ?? '');

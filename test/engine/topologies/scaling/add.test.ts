@@ -51,7 +51,7 @@ onServers('redis:8.0', (image) => {
     const widened = await add(t.id, { kind: 'replica', of: fresh.id });
     expect(topologyStructure(widened).shards.map(({ replicas }) => replicas.length)).toEqual([1, 1, 1, 2]);
     await demand(t.id, 'cluster 4+5');
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
@@ -79,7 +79,7 @@ onServers('redis:8.0', (image) => {
     expect(quorums.map((v) => v.quorum)).toEqual([3, 3, 3, 3]);
     await add(t.id, { kind: 'replica', of: master.id });
     await demand(t.id, 'sentinel 1+4+4');
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 });
@@ -110,7 +110,7 @@ onServers('redis:8.0', (image) => {
       for (const { master } of topologyStructure(t).shards)
         if (master) await fixture.run(master, 'FUNCTION', 'LOAD', 'REPLACE', code);
     }
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });
 
@@ -124,7 +124,7 @@ test('sentinels look for a new replica at once, and keep their period', async ()
   await demand(t.id, 'sentinel 1+2+3');
   for (const one of sentinels)
     expect(String(await fixture.run(one, 'SENTINEL', 'DEBUG'))).toContain('INFO-PERIOD,600000,');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('a new replica follows the chosen master, also one that was created for the shard of another', {

@@ -60,7 +60,7 @@ test('cluster: a canceled addition leaves no containers, and the other nodes for
       ).toHaveLength(6);
   }
   await passes(fixture.monitor, t.id);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('an addition that fails because the master has died keeps the copy of its data', async () => {
@@ -84,7 +84,7 @@ test('an addition that fails because the master has died keeps the copy of its d
       added?.addition ?? '',
     ),
   ).rejects.toThrow('only copy');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('removing an addition as unfinished is refused if another window has completed it', {
@@ -104,7 +104,7 @@ test('removing an addition as unfinished is refused if another window has comple
   ).rejects.toThrow('in the meantime');
   other.dispose();
   expect(fixture.get(t.id).nodes).toHaveLength(3);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('an addition that a dead window has left can be finished or removed by another window', {
@@ -149,7 +149,7 @@ test('an addition that a dead window has left can be finished or removed by anot
   await removeUnfinishedAddition({ monitor, topology: incomplete, operation: work() }, created.addition);
   expect(await fixture.leftovers(t.id)).toHaveLength(8 + 8 + 1);
   monitor.dispose();
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   expect(await fixture.leftovers(t.id)).toEqual([]);
 });
 
@@ -170,7 +170,7 @@ test('after its first node, which marks it as complete, is removed, a topology i
   // What cannot be told goes too, and what must stay is refused.
   const now = fixture.get(t.id);
   const dead = node(now, (n) => observedRole(n) === 'replica');
-  await killNodes(fixture.monitor, [dead.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [dead.id]);
   await fixture.monitor.queryNodes(t.id);
   await removeNode(
     { monitor: fixture.monitor, operation: work() },
@@ -182,7 +182,7 @@ test('after its first node, which marks it as complete, is removed, a topology i
   const [last] = fixture.get(t.id).nodes;
   const refused = planNodeRemoval(fixture.get(t.id), last?.id ?? '');
   expect(refused.kind === 'cannot' && render(refused.why)).toContain('no replica can take over');
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('cluster: a removal that is cancelled after draining goes on when it is asked for again', async () => {
@@ -210,11 +210,11 @@ test('cluster: a removal that is cancelled after draining goes on when it is ask
   // A sentence of why, not a guess: the dead master's slots are nobody else's.
   const owner = node(fixture.get(t.id), (n) => observedRole(n) === 'master' && n.shard === 1);
   const engine = await fixture.engine();
-  await killNodes(fixture.monitor, [owner.id], work());
+  await killNodes({ monitor: fixture.monitor, operation: work() }, [owner.id]);
   await fixture.monitor.queryNodes(t.id);
   const dead = planNodeRemoval(fixture.get(t.id), owner.id);
   expect(dead.kind === 'cannot' && render(dead.why)).toContain('owns slots');
   await startContainer(engine, requireContainer(owner).id);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   expect(await fixture.leftovers(t.id)).toEqual([]);
 });

@@ -57,7 +57,9 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
     expect(await fixture.run(replica, 'CONFIG', 'GET', 'replica-priority')).toContain('100');
     expect(await saved(replica, 'redis.conf')).toMatch(/^maxmemory 200mb$/m);
     expect(await saved(replica, 'redis.conf')).toMatch(/^user shop on .*#\w{64} ~cart:\*/m);
-    expect((await runFailover(fixture.monitor, t.id, replica.id, work())).remarks).toEqual([]);
+    expect(
+      (await runFailover({ monitor: fixture.monitor, operation: work() }, t.id, replica.id)).remarks,
+    ).toEqual([]);
 
     const first = await add(t.id, { kind: 'sentinels', count: 1, quorum: 1 });
     await fixture.run(first, 'SENTINEL', 'CONFIG', 'SET', 'resolve-hostnames', 'yes');
@@ -91,7 +93,7 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
       'user viewer on',
     ])
       expect(file.replaceAll('"', '')).toContain(line);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   },
   120_000,
 );

@@ -85,7 +85,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     expect(kept.errors.filter((e) => !e.includes('Too many Cluster redirections'))).toEqual([]);
     expect(kept.errors.length).toBeLessThan(3);
     expect(kept.acknowledged).toBeGreaterThan(100);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
@@ -105,7 +105,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     const three = node(fixture.get(t.id), (n) => n.intended === 'sentinel');
     await remove(t.id, three, 'leave');
     await demand(t.id, 'sentinel 1+1+2', [one, two, three]);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 });
@@ -129,7 +129,7 @@ test('cluster: a master is removed although its shard takes seconds to load the 
   await removeNode({ monitor: fixture.monitor, operation: slow }, migrations, t.id, gone.id, 'repoint');
   await demand(t.id, 'cluster 2+3', [gone]);
   expect(await harm(fixture, t.id, 1)).toEqual(UNHARMED);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('a removal is reported as done even if another node dies before the final checks', {
@@ -144,7 +144,7 @@ test('a removal is reported as done even if another node dies before the final c
     // The last thing that is awaited before the container is removed.
     async assertLockHeld() {
       if (recorded.steps.at(-1)?.startsWith('The other nodes forget'))
-        await killNodes(fixture.monitor, [victim.id], work());
+        await killNodes({ monitor: fixture.monitor, operation: work() }, [victim.id]);
     },
   };
   await expect(
@@ -173,5 +173,5 @@ test('if a sentinel refuses the new quorum after a removal, the error gives the 
     message: expect.stringContaining(`${gone.name} was removed, but the quorum`),
     next: { args: [`SENTINEL SET ${t.name} quorum 2`] },
   });
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

@@ -146,7 +146,8 @@ test('a target that begins to reject keys that move one by one loses none, and t
   const { t, to, move } = await filled('redis:8.0');
   around(/SETSLOT 100 MIGRATING/, async () => void (await needReplicas(to, 1)));
   expect(await move().catch(formatFailure)).toMatch(/NOREPLICAS.*slots are still open/);
-  const finish = () => finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
+  const finish = () =>
+    finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), t.id);
   await expect(finish()).rejects.toThrow(`${to.name} rejects writes`);
   await needReplicas(to, 0);
   await finish();
@@ -217,7 +218,7 @@ test('an undo returns the keys of a target that has forgotten that it was import
     'MIGRATING',
     `${await fixture.run(to, 'CLUSTER', 'MYID')}`,
   );
-  await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
+  await undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), t.id);
   expect(await fixture.run(from, 'GET', key)).toBe('v');
 });
 

@@ -103,7 +103,7 @@ testRows(ATOMIC_ROWS)(
       expect([ms, ownedBy(t.id, to.id, left)]).toEqual([ms, moved]);
     }
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   },
 );
 
@@ -141,7 +141,7 @@ test.each([
       {},
     );
     expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 5461, remarks: [] });
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   },
 );
 
@@ -166,7 +166,7 @@ test('an import that has failed is cancelled before its slots move key by key', 
   expect(result).toMatchObject({ outcome: 'done', method: 'keyByKey', slotsMoved: 50 });
   await fixture.run(third, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ALL');
   await expect.poll(() => harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('slots can be moved key by key after their atomic migration was canceled', {
@@ -188,7 +188,7 @@ test('slots can be moved key by key after their atomic migration was canceled', 
   });
   expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50 });
   expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 
 test('if a server refuses an atomic migration, slots move key by key, and a remark quotes its error', async () => {

@@ -78,6 +78,6 @@ onEveryServer('redis:7.0', (image) => {
     const [bytes] = await (await fixture.monitor.connectionTo(to.id)).batchBytes([['GET', binary]]);
     expect(String(bytes)).toBe('bytes');
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });

@@ -22,7 +22,7 @@ const now = ({ id }: TopologySnapshot): Promise<TopologySnapshot> =>
 
 async function cluster(image: string): Promise<TopologySnapshot> {
   const t = await fixture.create(await fixture.spec('cluster', image, { replicasPerMaster: 0 }));
-  onTestFinished(() => removeTopology(fixture.monitor, t.id, work()));
+  onTestFinished(() => removeTopology({ monitor: fixture.monitor, operation: work() }, t.id));
   await fixture.run(master(t, 0), 'SET', 'b', 'value');
   return t;
 }

@@ -64,7 +64,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     expect(disputed).toEqual([]);
 
     await brakes(t.id);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });
 
@@ -125,5 +125,5 @@ test('keys in numbered databases are not left behind: the move is refused, or wh
   expect(await inOne(from, 'DBSIZE')).toBe(1);
   await move();
   expect(await inOne(to, 'DBSIZE')).toBe(1);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 }, 120_000);

@@ -40,7 +40,7 @@ testRows<[image: string, rounds: number, seed: number, leastHit: number]>([
     expect(met.wrong).toEqual([]);
     const after = await fixture.monitor.queryNodes(t.id);
     expect(after && (await client.lost(fixture.monitor, after))).toBe(0);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   },
   600_000,
 );

@@ -154,11 +154,11 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
         '0',
         '5000',
       );
-      await expect(finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work())).rejects.toThrow(
-        LossNotAcceptedFailure,
-      );
+      await expect(
+        finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id),
+      ).rejects.toThrow(LossNotAcceptedFailure);
       expect(await counts()).toEqual([KEYS - 1, 1]);
-      await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
+      await undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id);
       expect(await counts()).toEqual([KEYS, 0]);
     });
   },

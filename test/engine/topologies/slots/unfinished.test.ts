@@ -37,7 +37,8 @@ const UNDER_WAY = FAST_MIGRATION_PACE.concurrentBatches * MAX_SLOTS_PER_BATCH * 
  */
 async function finishOrRepair(id: string, image: string): Promise<void> {
   try {
-    const finish = () => finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
+    const finish = () =>
+      finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id);
     const { outcome, remarks } = await finish();
     expect(outcome).toBe('done');
     // If the old target takes long to connect as a replica, the result asks for a second attempt.
@@ -75,7 +76,11 @@ onEveryServer('redis:8.0', (image) => {
       await leave(fixture.monitor, t.id, slots, from, to);
       const open = findUnfinishedSlots(fixture.get(t.id)).map((u) => u.slot);
       expect(open).toEqual(expect.arrayContaining([slots[0], slots[1], slots[2], slots[4]]));
-      const result = await close(fixture.monitor, new MigrationRegistry(), t.id, work());
+      const result = await close(
+        { monitor: fixture.monitor, operation: work() },
+        new MigrationRegistry(),
+        t.id,
+      );
       expect(result.outcome).toBe('done');
       // The source may hear by itself, a moment later, that the target owns a slot.
       expect(result.slotsMoved).toBeGreaterThanOrEqual(4);
@@ -83,7 +88,7 @@ onEveryServer('redis:8.0', (image) => {
       const { owner } = slotOwners(fixture.get(t.id));
       expect(slots.map((slot) => owner[slot])).toEqual(owners.map((n) => n.id));
     }
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 
   test('a key that clients changed after it was sent keeps its new value when the migration is undone', async () => {
@@ -102,10 +107,14 @@ onEveryServer('redis:8.0', (image) => {
     const way = [to.container?.ip ?? '', String(to.port), key, '0', '5000', 'COPY'];
     await fixture.run(from, 'MIGRATE', ...way);
     await fixture.run(from, 'SET', key, 'changed');
-    const undone = undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
+    const undone = undoOpenSlotMoves(
+      { monitor: fixture.monitor, operation: work() },
+      new MigrationRegistry(),
+      t.id,
+    );
     await expect(undone).rejects.toThrow('different values');
     expect(await fixture.run(from, 'GET', key)).toBe('changed');
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 
   test('a target that dies midway is named within seconds, and its slots are finished when its replica has taken over', {
@@ -125,7 +134,7 @@ onEveryServer('redis:8.0', (image) => {
     ).catch((e: unknown) => e);
     await seen(migrations, t.id, (p) => p.slotsDone > 100);
     const died = Date.now();
-    await killNodes(fixture.monitor, [to.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [to.id]);
     const failure = await moving;
     expect(failure).toBeInstanceOf(Failure);
     expect(render((failure as Failure).what)).toContain(to.name);
@@ -136,7 +145,7 @@ onEveryServer('redis:8.0', (image) => {
       nodes.some((n) => n.id !== to.id && n.shard === to.shard && observedRole(n) === 'master'),
     );
     const finish = () => finishOrRepair(t.id, image);
-    const startTarget = () => startNodes(fixture.monitor, [to.id], work());
+    const startTarget = () => startNodes({ monitor: fixture.monitor, operation: work() }, [to.id]);
     // Nor does it know of slots that the target took over in its last moment. If there are any, the cluster is down until
     // the target is back.
     const works = await fixture
@@ -159,7 +168,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(open).toBe(0);
     // Replication is asynchronous: what had reached the target but not its replica is lost with it, as any write is.
     expect(missing).toBeLessThanOrEqual(UNDER_WAY);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 
   test('no key is lost when a replaced target comes back with a slot that its replica had not heard of', async () => {
@@ -182,16 +191,16 @@ onEveryServer('redis:8.0', (image) => {
         return new Set(offsets).size === 1 && !firstSlots(master(now, 0), 5).includes(Number(given));
       },
     );
-    await killNodes(fixture.monitor, [to.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [to.id]);
     await fixture.run(heir, 'CLUSTER', 'DELSLOTS', given);
     await fixture.run(heir, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
-    await startNodes(fixture.monitor, [to.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [to.id]);
     await fixture.see(t.id, 'all nodes see the cluster work', 30_000, ({ nodes }) =>
       nodes.every(({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'ok'),
     );
     await finishOrRepair(t.id, image);
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });
 
@@ -206,7 +215,8 @@ test('a replica that misses the closing of a slot is named, and a second attempt
   await fixture.run(to, 'CLIENT', 'KILL', 'TYPE', 'replica');
   const { id } = t;
   const replica = node(t, (n) => n.shard === to.shard && n.id !== to.id);
-  const undo = () => undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
+  const undo = () =>
+    undoOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), id);
 
   const { remarks, slotsMoved } = await undo();
   expect(remarks.map((remark) => render(remark))).toEqual([
@@ -220,7 +230,7 @@ test('a replica that misses the closing of a slot is named, and a second attempt
 
   expect((await undo()).remarks).toEqual([]);
   expect(withOpenSlots(fixture.get(id))).toEqual([]);
-  await removeTopology(fixture.monitor, id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
 });
 
 test('a slot is finished on a target that only starts to respond while the others are being closed', {
@@ -233,10 +243,12 @@ test('a slot is finished on a target that only starts to respond while the other
   await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', source);
   await fixture.run(to, 'CLIENT', 'PAUSE', '6000', 'ALL');
 
-  expect(await finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work())).toMatchObject({
+  expect(
+    await finishOpenSlotMoves({ monitor: fixture.monitor, operation: work() }, new MigrationRegistry(), t.id),
+  ).toMatchObject({
     slotsMoved: 1,
   });
   expect(withOpenSlots(fixture.get(t.id))).toEqual([]);
   expect(slotOwners(fixture.get(t.id)).owner[slot]).toBe(to.id);
-  await removeTopology(fixture.monitor, t.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

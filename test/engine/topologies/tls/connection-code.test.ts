@@ -20,7 +20,7 @@ testRows<[TopologyShape, string]>([
     const { id } = await fixture.create(spec, { password: AWKWARD });
     const ca = scratch.file(`${shape}.crt`, (await fixture.monitor.credentials.caCertificateOf(id)) ?? '');
     await runCopiedCode(clients, id, { [PASSWORD_VARIABLE]: AWKWARD, [CA_FILE_VARIABLE]: ca });
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   },
   120_000,
 );

@@ -71,7 +71,11 @@ onServers('valkey/valkey:9.1', (image) => {
       expect(moved).toMatchObject({ outcome: 'done', slotsMoved: 60 });
     }
     expect(await harm(fixture, t.id, 1)).toEqual(UNHARMED);
-    await runFailover(fixture.monitor, t.id, node(fixture.get(t.id), (n) => n.index === 1).id, work());
+    await runFailover(
+      { monitor: fixture.monitor, operation: work() },
+      t.id,
+      node(fixture.get(t.id), (n) => n.index === 1).id,
+    );
     await demand(t.id);
 
     // The node that keeps the authority's key goes; who comes later gets a certificate all the same.
@@ -90,7 +94,7 @@ onServers('valkey/valkey:9.1', (image) => {
       }),
     );
     expect((await demand(t.id)).nodes.length).toBe(6);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
   }, 120_000);
 
@@ -105,7 +109,7 @@ onServers('valkey/valkey:9.1', (image) => {
       t,
       node(t, (n) => n.index === 0),
     );
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 
   test('a TLS replication group becomes a Sentinel topology, and recovers after its master is killed', {
@@ -114,7 +118,11 @@ onServers('valkey/valkey:9.1', (image) => {
   }, async () => {
     const spec = await fixture.spec('replication', image, { auth: 'password', tls: true });
     const t = await fixture.create(spec, { password });
-    await runFailover(fixture.monitor, t.id, node(t, (n) => n.index === 2).id, work());
+    await runFailover(
+      { monitor: fixture.monitor, operation: work() },
+      t.id,
+      node(t, (n) => n.index === 2).id,
+    );
     await addNodes(
       { monitor: fixture.monitor, operation: work() },
       await prepareNodeAddition(fixture.monitor, t.id, { kind: 'sentinels', count: 3, quorum: 2 }),
@@ -130,14 +138,14 @@ onServers('valkey/valkey:9.1', (image) => {
       await fixture.run(s, 'SENTINEL', 'SET', t.name, 'failover-timeout', String(FAILOVER_TIMEOUT_MS));
     }
     const old = node(watched, (n) => observedRole(n) === 'master');
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(t.id, 'another master', 30_000, ({ nodes }) => {
       const gone = nodes.some((n) => n.id === old.id && n.container?.state === 'exited');
       return gone && nodes.some((n) => n.id !== old.id && observedRole(n) === 'master');
     });
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await demand(t.id);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   });
 });
 
@@ -181,7 +189,7 @@ test.each(['sentinel', 'cluster'] as const)(
   async (shape) => {
     const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'users', tls: true }));
     await demand(t.id);
-    await removeTopology(fixture.monitor, t.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
   },
 );
 

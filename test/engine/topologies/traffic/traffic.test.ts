@@ -46,7 +46,8 @@ function useTopology(shape: TopologyShape, image: string, changes: Partial<Spec>
     fixture.monitor.setViewing('test', id);
   });
   afterAll(async () => {
-    if (fixture.monitor.store.get(id)) await removeTopology(fixture.monitor, id, work());
+    if (fixture.monitor.store.get(id))
+      await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
 }
 
@@ -168,7 +169,9 @@ describe('replication', () => {
       await expect(begin()).rejects.toThrow('during a restore');
       await expect(stopTrafficAndRemoveKeys(app, topology())).rejects.toThrow('during a restore');
     });
-    expect(await restoreBackup(fixture.monitor, backup, id, { ...work(), assertLockHeld })).toEqual({
+    expect(
+      await restoreBackup({ monitor: fixture.monitor, operation: { ...work(), assertLockHeld } }, backup, id),
+    ).toEqual({
       keys: 1000,
       expired: 0,
     });
@@ -249,7 +252,7 @@ describe('Sentinel with TLS and users', () => {
           answer.server.opsPerSecond > 100 === (id !== former && answer.replication.role === 'master'),
       ),
     );
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
     expect((await running.ended).reason).toMatch(/^topology/);
   });
 });

@@ -56,7 +56,9 @@ test('a server that is killed after its start is not explained by its log', asyn
   execFileSync('docker', ['kill', requireContainer(only).id]);
   const [handle] = await createNodeHandles(fixture.monitor, t);
   const killed = { why: 'it was killed (exit code 137)', next: undefined };
-  await expect(confirmNodesStarted(fixture.monitor, [only.id], work())).rejects.toMatchObject(killed);
+  await expect(
+    confirmNodesStarted({ monitor: fixture.monitor, operation: work() }, [only.id]),
+  ).rejects.toMatchObject(killed);
   await expect(waitForServer(requireTopologyExists(handle), work().signal)).rejects.toMatchObject(killed);
 });
 

@@ -77,7 +77,7 @@ describe('a target that was replaced and comes back', () => {
     const monitor = offlineMonitor({ query });
     const steps: string[] = [];
     const operation = { signal: cancel.signal, step: (what: Text) => steps.push(render(what)) };
-    await expect(finishOpenSlotMoves(monitor, new MigrationRegistry(), 't', operation)).rejects.toThrow(
+    await expect(finishOpenSlotMoves({ monitor, operation }, new MigrationRegistry(), 't')).rejects.toThrow(
       Cancelled,
     );
     expect(steps).toEqual([`Waiting for ${comeback(OWNERS).nodes[1]?.name} to become a replica`]);

@@ -82,10 +82,10 @@ async function lifeOn(find: () => Promise<EngineEndpoint>): Promise<void> {
     const stateOf = (name: string) =>
       fixture.get(made.id).nodes.find((n) => n.name === name)?.container?.state;
     await fixture.see(made.id, 'a killed container', 5000, () => stateOf(replica.name) === 'exited');
-    await startNodes(fixture.monitor, [replica.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
     await fixture.see(made.id, 'it runs again', 5000, () => stateOf(replica.name) === 'running');
 
-    await removeTopology(fixture.monitor, made.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);
     expect(await fixture.leftovers(made.id)).toEqual([]);
     const { Volumes } = await engine.docker.listVolumes();
     // What an image contains stays on record, unless this process knew it already.
@@ -167,6 +167,6 @@ test('an engine that ends and starts again is used again, by itself', async () =
   await until('used again', () => store.engine.kind === 'ready');
   const made = await fixture.create(await fixture.spec('replication', IMAGE));
   expect(made.state).toBe('complete');
-  await removeTopology(fixture.monitor, made.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);
   await fixture.dispose();
 });

@@ -99,9 +99,9 @@ testRows<[TopologyShape]>([['cluster'], ['replication'], ['sentinel']])(
       const trio = made.nodes.filter(({ intended }) => roles.includes(intended));
       expect(machinesOf(trio)).toEqual(['machine-1', 'machine-2', 'machine-3']);
     }
-    await runFailover(fixture.monitor, made.id, master(made, 0).id, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, made.id, master(made, 0).id);
     expect(machinesOf(mastersOf(fixture.get(made.id)))).not.toEqual(machinesOf(mastersOf(made)));
-    await removeTopology(fixture.monitor, made.id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);
     expect(await fixture.leftovers(made.id)).toEqual([]);
   },
   180_000,
@@ -129,7 +129,7 @@ test('a firewall that blocks the network between machines is named, and nothing 
     expect(fixture.create(await fixture.spec('replication', IMAGE))).rejects.toThrow(blocked),
   ]);
   expect(await swarm.machines[2]?.docker('ps', '-aq')).toBe('');
-  await removeTopology(fixture.monitor, made.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);
   await app.close();
 }, 180_000);
 
@@ -143,7 +143,7 @@ test('clients feel drills that disconnect a master on another machine, which kee
     await fixture.monitor.refresh();
     expect(master(fixture.get(made.id), 0).container?.ip).toBe(container?.ip);
   }
-  await removeTopology(fixture.monitor, made.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);
 }, 240_000);
 
 /** Runs the command line on the Swarm. */
@@ -202,7 +202,7 @@ test('the replica of a removed master follows a master on another machine', asyn
   expect(shards.map(({ replicas }) => replicas.length).sort()).toEqual([1, 2]);
   for (const shard of shards)
     expect(machinesOf(shard.replicas)).not.toContain(shard.master?.container?.machine);
-  await removeTopology(fixture.monitor, made.id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);
 }, 180_000);
 
 test('a machine that falls silent is one event within seconds; what is removed meanwhile is gone when it is back', async () => {
@@ -296,7 +296,7 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   expect(result).toMatchObject({ rescue: { kind: 'failover' }, trouble: undefined });
   expect(result.masterAfter).not.toBe(victim?.name);
   expect(fixture.get(id).nodes.map(({ container }) => container?.state)).toEqual(Array(6).fill('running'));
-  await removeTopology(fixture.monitor, id, work());
+  await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(await fixture.leftovers(id)).toEqual([]);
 }, 500_000);
 
@@ -312,7 +312,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
     id,
     `${fixture.get(id).name} loaded`,
   );
-  await restoreBackup(fixture.monitor, backup, id, loading, 0);
+  await restoreBackup({ monitor: fixture.monitor, operation: loading }, backup, id, 0);
   expect(pathOf(loading)).toBe('snapshots');
 
   const addition = await prepareNodeAddition(app.monitor, (await now()).id, {

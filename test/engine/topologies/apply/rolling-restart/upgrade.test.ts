@@ -55,7 +55,8 @@ function upgrade(
       notes: [],
     });
     // The files that a server has written among older peers must still let it start.
-    if (failovers > 0) await restartNodes(fixture.monitor, [node(topology, isMaster).id], work());
+    if (failovers > 0)
+      await restartNodes({ monitor: fixture.monitor, operation: work() }, [node(topology, isMaster).id]);
   });
 }
 

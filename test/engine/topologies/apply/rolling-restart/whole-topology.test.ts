@@ -14,9 +14,8 @@ test('a restart waits for replicas that synchronize, instead of comparing them o
   const replicas = fixture.dataNodes.filter(({ id }) => id !== master.id);
   const operation = work();
   await restartNodes(
-    fixture.monitor,
+    { monitor: fixture.monitor, operation },
     [...replicas, master].map(({ id }) => id),
-    operation,
   );
   for (const replica of replicas) {
     expect(await fixture.run(replica, 'INFO', 'replication')).toContain('master_link_status:up');

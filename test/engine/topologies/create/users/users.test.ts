@@ -97,12 +97,12 @@ onServers('valkey/valkey:9.1', (image) => {
 
     await fixture.run(first, 'ACL', 'LOG', 'RESET');
 
-    await runFailover(fixture.monitor, id, undefined, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, id, undefined);
     const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
     expect(now.id).not.toBe(first.id);
     await add(id, { kind: 'replica', of: now.id });
     await assertHealthy(id);
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
 
   test('sentinel: the app user can query but not control sentinels, and all nodes log in to the next master', async () => {
@@ -125,12 +125,12 @@ onServers('valkey/valkey:9.1', (image) => {
     expect(await saysTo(fixture.monitor, old, app, 'SET', 'k', 'v')).toBe('OK');
     expect(await refused(fixture.monitor, old, app, ADMINISTRATION)).toEqual(ADMINISTRATION);
 
-    await killNodes(fixture.monitor, [old.id], work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     const promoted = await fixture.see(id, 'a replica is promoted', 30_000, (s) =>
       s.nodes.find((n) => n.id !== old.id && observedRole(n) === 'master'),
     );
     expect(await saysTo(fixture.monitor, promoted, app, 'SET', 'k', 'w')).toBe('OK');
-    await startNodes(fixture.monitor, [old.id], work());
+    await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(id, 'the old master follows the new one', 40_000, (s) => {
       const { answer } = node(s, (n) => n.id === old.id);
       return (
@@ -139,10 +139,10 @@ onServers('valkey/valkey:9.1', (image) => {
     });
     await assertHealthy(id);
     await add(id, { kind: 'sentinels', count: 1, quorum: 2 });
-    await runFailover(fixture.monitor, id, undefined, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, id, undefined);
     await assertHealthy(id);
     expect(fixture.get(id).nodes).toHaveLength(nodes.length + 1);
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
 
   test('cluster: with ACL users, both methods of moving slots, failovers, a new replica and a restart work', {
@@ -175,16 +175,16 @@ onServers('valkey/valkey:9.1', (image) => {
         'MIGRATE h 1 k 0 1',
       ]),
     ).toEqual([...ADMINISTRATION, 'CLUSTER RESET', 'MIGRATE h 1 k 0 1']);
-    await runFailover(fixture.monitor, id, a.id, work());
+    await runFailover({ monitor: fixture.monitor, operation: work() }, id, a.id);
     await add(id, { kind: 'replica', of: b.id });
     expect(
       topologyStructure(fixture.get(id)).shards.find((s) => s.master?.id === b.id)?.replicas,
     ).toHaveLength(2);
     const ids = fixture.get(id).nodes.map((n) => n.id);
-    await killNodes(fixture.monitor, ids, work());
-    await startNodes(fixture.monitor, ids, work());
+    await killNodes({ monitor: fixture.monitor, operation: work() }, ids);
+    await startNodes({ monitor: fixture.monitor, operation: work() }, ids);
     await assertHealthy(id);
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
 });
 
@@ -212,6 +212,6 @@ testRows<[string]>([forRelease(['redis:7.0']), forRelease(['valkey/valkey:9.1'])
       ]);
       expect(asked.stdout.trim(), asked.stderr).toBe('admin');
     }
-    await removeTopology(fixture.monitor, id, work());
+    await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   },
 );

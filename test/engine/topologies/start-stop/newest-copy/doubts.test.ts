@@ -37,17 +37,19 @@ async function backupsOf(t: TopologySnapshot): Promise<number[]> {
 test('a replica that lacks only a function library is held back', async () => {
   const t = await create('sentinel', IMAGE, { replicas: 1, persistence: 'rdb' });
   const [master, replica] = pairOf(t);
-  await stopNodes(monitor, [replica.id], work());
+  await stopNodes({ monitor, operation: work() }, [replica.id]);
   await fixture.run(master, 'FUNCTION', 'LOAD', LIBRARY);
-  await stopNodes(monitor, [master.id], work());
-  await startNodes(monitor, [replica.id], work());
+  await stopNodes({ monitor, operation: work() }, [master.id]);
+  await startNodes({ monitor, operation: work() }, [replica.id]);
   expect(await priorityOf(replica)).toBe('0');
 });
 
 test('a function library that is only in memory is not dropped without consent', async () => {
   const t = await create('replication', IMAGE, { replicas: 0, persistence: 'none' });
   await fixture.run(headOf(t), 'FUNCTION', 'LOAD', LIBRARY);
-  await expect(stopNodes(monitor, [headOf(t).id], work())).rejects.toThrow('functions or search indexes');
+  await expect(stopNodes({ monitor, operation: work() }, [headOf(t).id])).rejects.toThrow(
+    'functions or search indexes',
+  );
 });
 
 test('an earlier kill is no consent to lose the writes of a master whose container was removed', async () => {
@@ -55,21 +57,21 @@ test('an earlier kill is no consent to lose the writes of a master whose contain
   const [master, replica] = pairOf(t);
   await put(master, 10);
   await replicated(t);
-  await killNodes(monitor, [master.id], work());
+  await killNodes({ monitor, operation: work() }, [master.id]);
   await fixture.see(t.id, 'the failover', 30_000, (now) => masterChosenBySentinels(now)?.id === replica.id);
-  await startNodes(monitor, [master.id], work());
-  await waitUntilTopologyVerified(monitor, t.id, 60_000, work());
-  await runFailover(monitor, t.id, master.id, work());
-  await stopNodes(monitor, [replica.id], work());
+  await startNodes({ monitor, operation: work() }, [master.id]);
+  await waitUntilTopologyVerified({ monitor, operation: work() }, t.id, 60_000);
+  await runFailover({ monitor, operation: work() }, t.id, master.id);
+  await stopNodes({ monitor, operation: work() }, [replica.id]);
   await put(master, 15);
   await docker('rm', '-f', requireContainer(master).name);
-  await startNodes(monitor, [replica.id], work());
+  await startNodes({ monitor, operation: work() }, [replica.id]);
   expect(await priorityOf(replica)).toBe('0');
 });
 
 testRows<[string, (node: NodeSnapshot) => Promise<unknown>]>([
   ['Docker has stopped', (node) => docker('stop', requireContainer(node).name)],
-  forRelease(['we have killed', (node) => killNodes(monitor, [node.id], work())]),
+  forRelease(['we have killed', (node) => killNodes({ monitor, operation: work() }, [node.id])]),
 ])(
   'a master that %s is backed up if its successor has lost most keys, whatever is proven',
   async (_, end) => {
@@ -81,7 +83,7 @@ testRows<[string, (node: NodeSnapshot) => Promise<unknown>]>([
     await fixture.see(t.id, 'the failover', 30_000, (now) => masterChosenBySentinels(now)?.id === replica.id);
     await fixture.run(replica, 'FLUSHALL');
     await put(replica, 49);
-    await startNodes(monitor, [master.id], work());
+    await startNodes({ monitor, operation: work() }, [master.id]);
     expect(await backupsOf(t)).toEqual([100]);
   },
 );
@@ -96,7 +98,7 @@ test.each([
   await replicated(t);
   await docker('kill', requireContainer(master).name);
   const operation = work();
-  await startNodes(monitor, [master.id], operation);
+  await startNodes({ monitor, operation }, [master.id]);
   expect(operation.steps.some((step) => step.startsWith('Comparing'))).toBe(isCompared);
   expect(await backupsOf(t)).toEqual(backups);
 });
@@ -108,10 +110,10 @@ test('after our kill under writes, the file of the master proves that it has all
   await fixture.run(master, 'CONFIG', 'SET', 'repl-ping-replica-period', '3600', 'appendfsync', 'no');
   const counter = new Counter(() => requireContainer(master).publishedPort ?? Number.NaN);
   await expect.poll(() => counter.acknowledged).toBeGreaterThan(100);
-  await killNodes(monitor, [master.id], work());
+  await killNodes({ monitor, operation: work() }, [master.id]);
   const acknowledged = await counter.stop();
   const operation = work();
-  await startNodes(monitor, [master.id], operation);
+  await startNodes({ monitor, operation }, [master.id]);
   expect(operation.steps.join()).not.toMatch(/Comparing|snapshot/);
   await expect
     .poll(async () => Number(await fixture.run(master, 'GET', 'n')))
@@ -121,10 +123,10 @@ test('after our kill under writes, the file of the master proves that it has all
 test('a cluster replica is held back if its master has newer data in the volume of a removed container', async () => {
   const t = await create('cluster', IMAGE);
   const [master, replica] = pairOf(t);
-  await stopNodes(monitor, [replica.id], work());
+  await stopNodes({ monitor, operation: work() }, [replica.id]);
   await fixture.run(master, 'SET', '{b}k', 'v');
   await docker('rm', '-f', requireContainer(master).name);
-  await startNodes(monitor, [replica.id], work());
+  await startNodes({ monitor, operation: work() }, [replica.id]);
   const setting = 'cluster-replica-no-failover';
   expect(await fixture.run(replica, 'CONFIG', 'GET', setting)).toEqual([setting, 'yes']);
 });

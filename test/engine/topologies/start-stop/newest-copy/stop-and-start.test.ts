@@ -53,9 +53,9 @@ testRows<[string, typeof stopNodes]>([['killed', killNodes], forRelease(['stoppe
   async (_, end) => {
     const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(1000) });
     for (let i = 0; i < 100; i++) await fixture.run(headOf(t), 'INCR', 'n');
-    await end(monitor, [headOf(t).id], work());
+    await end({ monitor, operation: work() }, [headOf(t).id]);
     await fixture.run(await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels), 'INCR', 'n');
-    expect(await startNodes(monitor, [headOf(t).id], work())).toEqual([]);
+    expect(await startNodes({ monitor, operation: work() }, [headOf(t).id])).toEqual([]);
   },
 );
 
@@ -66,18 +66,16 @@ testRows<['aof' | 'rdb']>([['aof'], forRelease(['rdb'])])(
     await put(headOf(t), 100);
     await replicated(t);
     await stopNodes(
-      monitor,
+      { monitor, operation: work() },
       replicasOf(t).map(({ id }) => id),
-      work(),
     );
     await fixture.run(headOf(t), 'FLUSHALL');
-    await restartNodes(monitor, [headOf(t).id], work());
-    await stopNodes(monitor, [headOf(t).id], work());
+    await restartNodes({ monitor, operation: work() }, [headOf(t).id]);
+    await stopNodes({ monitor, operation: work() }, [headOf(t).id]);
     expect(
       await startNodes(
-        monitor,
+        { monitor, operation: work() },
         t.nodes.map(({ id }) => id),
-        work(),
       ),
     ).toEqual([]);
     for (const node of t.nodes) await expect.poll(() => fixture.run(node, 'DBSIZE')).toBe(0);
@@ -95,7 +93,7 @@ test.each([
   await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', `${msPerKey}000`);
   const canceled = new AbortController();
   const restart = expect(
-    restartNodes(monitor, [headOf(t).id], { signal: canceled.signal, step() {} }),
+    restartNodes({ monitor, operation: { signal: canceled.signal, step() {} } }, [headOf(t).id]),
   ).rejects.toThrow(error);
   await expect.poll(() => docker('logs')).toContain('Saving the final RDB');
   canceled.abort();
@@ -131,12 +129,11 @@ test('stopping all nodes does not remark that no failover follows', { tags: ['re
   const t = await create('sentinel', IMAGE, { replicas: 1 });
   await put(headOf(t), 100);
   await stopNodes(
-    monitor,
+    { monitor, operation: work() },
     replicasOf(t).map(({ id }) => id),
-    work(),
   );
   const rest = t.nodes.filter((node) => !replicasOf(t).includes(node)).map(({ id }) => id);
-  expect((await stopNodes(monitor, rest, work())).map(({ what }) => render(what))).toEqual([]);
+  expect((await stopNodes({ monitor, operation: work() }, rest)).map(({ what }) => render(what))).toEqual([]);
 });
 
 test('a node that was stopped by its role is started by that role', { tags: ['release'] }, async () => {
@@ -156,7 +153,7 @@ testRows<[string, string | undefined, number]>([
   for (const replica of replicasOf(t)) await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', 'wrong');
   await fixture.run(headOf(t), 'CLIENT', 'KILL', 'TYPE', 'replica');
   await fixture.run(headOf(t), 'HSET', 'h', 'field 0', value ?? 'field 1');
-  expect(await stopNodes(monitor, [headOf(t).id], work())).toHaveLength(remarks);
+  expect(await stopNodes({ monitor, operation: work() }, [headOf(t).id])).toHaveLength(remarks);
 });
 
 testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['restart', restartNodes])])(
@@ -179,7 +176,7 @@ testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['resta
       const stats = String(execFileSync('docker', [...cli, 'INFO', 'commandstats']));
       pausesAtComparison.push(/client\|pause:calls=\d+/.exec(stats)?.[0] ?? 'none');
     };
-    const remarks = await act(monitor, [headOf(t).id], { ...work(), step });
+    const remarks = await act({ monitor, operation: { ...work(), step } }, [headOf(t).id]);
     expect(remarks.map(({ what }) => render(what))).toEqual([]);
     expect(pausesAtComparison).toEqual(['none']);
   },
@@ -190,7 +187,7 @@ test('the records of stopped nodes are removed with their topology', async () =>
   const ids = t.nodes.map(({ id }) => id);
   const noted = async () =>
     (await readStopRecords(await fixture.engine())).filter(({ node }) => ids.includes(node));
-  await stopNodes(monitor, ids, work());
+  await stopNodes({ monitor, operation: work() }, ids);
   expect(await noted()).toHaveLength(2);
   await succeed('down', t.name);
   expect(await noted()).toEqual([]);
@@ -199,7 +196,7 @@ test('the records of stopped nodes are removed with their topology', async () =>
 test('a replica that was stopped during a failover follows the new master', async () => {
   const t = await create('sentinel', IMAGE);
   const [absent = headOf(t), heir = absent] = replicasOf(t);
-  await stopNodes(monitor, [absent.id], work());
+  await stopNodes({ monitor, operation: work() }, [absent.id]);
   await succeed('failover', t.name, heir.name);
   await succeed('--timeout', '30s', 'start', t.name, '--wait');
   await monitor.relist();

@@ -36,8 +36,8 @@ export const FEATURES: MonitorFeatures & SessionFeatures & FeatureHooks = {
       : [],
   observePrograms: async (...args) => (await loadOnDemand()).runWhileObservingPrograms(...args),
   programNames: async (...args) => (await loadOnDemand()).listConnectedProgramNames(...args),
-  beginExerciseAction: async (...args) => (await loadOnDemand()).prepareToRecordNodeAction(...args),
-  async saveExerciseResult(app, id) {
+  beforeNodeAction: async (...args) => (await loadOnDemand()).prepareToRecordNodeAction(...args),
+  async beforeTopologyRemoval(app, id) {
     const exercises = await listLiveExercises(await app.monitor.connect(), app.monitor.store);
     if (exercises.some(({ topology }) => topology.id === id))
       await (await loadOnDemand()).storeExerciseResult(app, id);

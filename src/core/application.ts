@@ -28,16 +28,16 @@ export interface FeatureHooks {
   /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
   undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
   /**
-   * Notes how far the exercises of these nodes are, right before Docker's `verb` is applied to them.
-   * @returns a function that adds the action to their transcripts, once it has succeeded
+   * Is called right before a node action applies Docker's `verb` to these nodes.
+   * @returns a function to call once the action has succeeded
    */
-  beginExerciseAction(
+  beforeNodeAction(
     monitor: EngineMonitor,
     verb: string,
     targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
   ): Promise<() => void>;
-  /** Keeps the work of a topology that is or was an exercise, so that it outlives the topology. */
-  saveExerciseResult(app: Application, topologyId: string): Promise<void>;
+  /** Is called when a proposed removal runs, so that a feature can save what should outlive the topology. */
+  beforeTopologyRemoval(app: Application, topologyId: string): Promise<void>;
   /**
    * The predicted state of a topology after `docker compose down` and `up`; undefined unless Compose has started it.
    */

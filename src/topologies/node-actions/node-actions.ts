@@ -184,7 +184,7 @@ export async function runNodeAction(
 
   let remarks: readonly Remark[];
   try {
-    const onActionSucceeded = await app.features.beginExerciseAction(app.monitor, name, selectedNodes);
+    const onActionSucceeded = await app.features.beforeNodeAction(app.monitor, name, selectedNodes);
     remarks = await runInTopologies(app, topologyOperations, operation, async (context) => {
       const work = { monitor: app.monitor, operation: context };
       return [...(await run(work, nodeIds, options)), ...(await confirm(work, nodeIds))];

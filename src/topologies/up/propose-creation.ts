@@ -113,7 +113,7 @@ export function proposeTopologyRemoval(app: Application, topology: TopologySnaps
     ],
     lines: removalSummary(topology),
     async run(operation) {
-      await app.features.saveExerciseResult(app, topology.id);
+      await app.features.beforeTopologyRemoval(app, topology.id);
       await tearDownTopology(app, topology, operation);
     },
   };

@@ -5,20 +5,12 @@ import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 const MAY_KNOW_EXERCISES =
   /^src\/((learn|api|cli|ui|core\/stored)\/|(features|on-demand|protocol|protocol-calls)\.ts$)/;
 
-/** This list may only get shorter. */
-const EXCEPTIONS = [
-  // The hooks that record a node action and keep the result of a removed topology, and their callers.
-  'src/core/application.ts',
-  'src/topologies/node-actions/node-actions.ts',
-  'src/topologies/up/propose-creation.ts',
-];
-
 test('only learn, the front ends and the stored records know of exercises', () => {
   const files = sourceFiles('src').filter(
     (file) => !MAY_KNOW_EXERCISES.test(file) && /exercise/i.test(file + readText(file)),
   );
   expect(
-    files.toSorted(),
+    files,
     'State what the code needs to know in ManualMode, and compute it in learn/exercises/manual-mode.ts',
-  ).toEqual(EXCEPTIONS.toSorted());
+  ).toEqual([]);
 });

@@ -1,7 +1,6 @@
 /** Whether replicas and sentinels would find their master. */
 
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import { versionInImageTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
@@ -13,7 +12,6 @@ import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
 import {
   type ComposeMember,
-  effectiveSettingText,
   isServerMember,
   isServiceScaled,
   type ServerMember,
@@ -496,32 +494,4 @@ function repointChanges(
   if (address.changes.length === 0 && values.join(' ') === written?.text) return [];
   const deadHost = isUnresolvableHost(context, host) ? host : undefined;
   return [...address.changes, { kind: 'setting', service: member.service, name, values, deadHost }];
-}
-
-/** Since Redis 6.2, a sentinel exits at once if it is given a host name without `sentinel resolve-hostnames yes`. */
-export function sentinelResolveHostnamesProblems(context: StartCheckContext): ComposeProblem[] {
-  const announcedHosts = context.nodes.flatMap(
-    (one) =>
-      effectiveSettingText(one, one.start.isSentinel ? 'sentinel announce-ip' : 'replica-announce-ip') ?? [],
-  );
-  return configuredMasterLinksIn(context).flatMap(({ member, written, destination }) => {
-    // A name that leads nowhere has to change anyway.
-    const monitoredHost =
-      destination && destination.kind !== 'nowhere' ? written?.values[0]?.value : undefined;
-    const host = [monitoredHost, ...announcedHosts].find(
-      (one) => one && !one.includes('?') && !isIpAddress(one),
-    );
-    const mayResolve =
-      effectiveSettingText(member, 'sentinel resolve-hostnames')?.toLowerCase() === 'yes' ||
-      !context.supports(member, 'sentinelHostnames');
-    if (!member.start.isSentinel || !host || mayResolve) return [];
-    return toMemberProblems(member, {
-      rule: 'sentinel-resolve-hostnames',
-      isUncertain: versionInImageTag(member.baseImage) === undefined,
-      what: (names) => text('{0} would not be allowed to resolve the host name “{1}”', names, host),
-      span: written?.span,
-      changes: [createSettingChange(member, 'sentinel resolve-hostnames', ['yes'])],
-      causes: [...SERVER_EXIT_RULES, 'unreachable-replica'],
-    });
-  });
 }

@@ -31,7 +31,8 @@ import {
   planSpreadReplicas,
 } from './replication';
 import { planRenewSentinelIds } from './sentinel-ids';
-import { planMonitorMaster, planResetSentinels, planSentinelSettings } from './sentinels';
+import { planSentinelSettings } from './sentinel-settings';
+import { planMonitorMaster, planResetSentinels } from './sentinels';
 import type { SlotKeyCountsByNode } from './slot-ownership-steps';
 import { findSlotRepairRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
 import { planRebuild, planStartNodes } from './start-nodes';

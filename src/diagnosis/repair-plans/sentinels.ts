@@ -1,8 +1,6 @@
 import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
-import { serverLacks } from '../../core/model/images/server-capabilities';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
 import { majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -15,7 +13,7 @@ import {
   sentinelViewsOf,
 } from '../../core/model/topology';
 import { toNodeRef } from '../../topologies/failover/failover-plan';
-import { isFailoverBeforePromotion, sentinelResetCommand } from '../../topologies/failover/sentinel-reset';
+import { sentinelResetCommand } from '../../topologies/failover/sentinel-reset';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { isLinkBlockedBySettings } from '../links/check-link';
@@ -23,7 +21,6 @@ import { manualStartOrUnpauseSteps, refuseAsNotResponding } from './manual-steps
 import {
   createRepairPlan,
   type RepairOf,
-  type RepairPlan,
   type RepairPlanResult,
   reachableMasterRef,
   refuseForUnknownAddress,
@@ -163,7 +160,7 @@ export function sentinelRemoveSteps(sentinel: NodeSnapshot, masterName: string):
   ];
 }
 
-const sentinelSetCommands = (masterName: string, settings: ConfigValues): RedisCommand[] =>
+export const sentinelSetCommands = (masterName: string, settings: ConfigValues): RedisCommand[] =>
   Object.entries(settings).map(([option, value]) => ['SENTINEL', 'SET', masterName, option, value]);
 
 export function sentinelMonitorStep(
@@ -254,67 +251,6 @@ function findResetObstacle(snapshot: TopologySnapshot, masterName: string): Text
   return undefined;
 }
 
-/** The state that a running sentinel has in memory but could not save. */
-interface UnsavedSentinelState {
-  readonly myId: string;
-  readonly views: readonly SentinelView[];
-}
-
-/**
- * Rewrites a sentinel's configuration file for its new location. If the file monitors exactly one master, settings for
- * any other name are changed to that one, because the server does not start with unknown names. It also adds what the
- * sentinel has learned but could not save: the current master, its epoch, and the sentinel's own id, by which the
- * others know it.
- */
-export function rewriteSentinelFile(content: string, unsaved: UnsavedSentinelState | undefined): string {
-  const lines = content.split(/\r?\n/);
-  const monitoredNames = new Set(lines.flatMap((l) => masterNameIn(l, 'monitor') ?? []));
-  const [soleMasterName] = monitoredNames.size === 1 ? monitoredNames : [];
-  const views = new Map((unsaved?.views ?? []).map((v) => [v.masterName, v]));
-  const keptLines = lines
-    .filter((l) => !(unsaved?.myId && /^\s*sentinel\s+myid\b/i.test(l)))
-    .filter((l) => !views.has(masterNameIn(l, 'config-epoch') ?? ''))
-    .map((l) => withMonitoredMasterName(l, monitoredNames, soleMasterName))
-    .map((l) => withCurrentMaster(l, views));
-  while (keptLines.at(-1)?.trim() === '') keptLines.pop();
-  const idLines = unsaved?.myId ? [`sentinel myid ${unsaved.myId}`] : [];
-  const epochLines = [...views.values()].map((v) => `sentinel config-epoch ${v.masterName} ${v.configEpoch}`);
-  return [...idLines, ...keptLines, ...epochLines, ''].join('\n');
-}
-
-/** The master name in a line with the given setting. */
-function masterNameIn(line: string, setting: string): string | undefined {
-  const match = /^\s*sentinel\s+(\S+)\s+(\S+)/i.exec(line);
-  return match?.[1]?.toLowerCase() === setting ? match[2] : undefined;
-}
-
-function withMonitoredMasterName(
-  line: string,
-  monitoredNames: ReadonlySet<string>,
-  soleMasterName: string | undefined,
-): string {
-  const match = /^(\s*sentinel\s+)(\S+)(\s+)(\S+)(.*)$/i.exec(line);
-  const [, prefix = '', setting = '', space = ' ', name = '', rest = ''] = match ?? [];
-  if (
-    !match ||
-    soleMasterName === undefined ||
-    GLOBAL_SENTINEL_SETTINGS.has(setting.toLowerCase()) ||
-    monitoredNames.has(name)
-  )
-    return line;
-  return `${prefix}${setting}${space}${soleMasterName}${rest}`;
-}
-
-function withCurrentMaster(line: string, views: ReadonlyMap<string, SentinelView>): string {
-  const view = views.get(masterNameIn(line, 'monitor') ?? '');
-  if (!view) return line;
-  // Without a failover, a name still stands for the address that the sentinel has resolved it to.
-  const [, , , host = ''] = line.trim().split(/\s+/);
-  const keepsHostname =
-    view.configEpoch === 0 && !isIpAddress(host) && host !== 'localhost' && isIpAddress(view.masterIp);
-  return `sentinel monitor ${view.masterName} ${keepsHostname ? host : view.masterIp} ${view.masterPort} ${view.quorum}`;
-}
-
 /** Sentinels send INFO to the master every 10 s and hello messages every 2 s. */
 const DISCOVERY_TIMEOUT_MS = 40_000;
 
@@ -355,14 +291,16 @@ function sentinelKnowsAllNodesCondition(
 }
 
 /** The responding sentinels; if ids are given, only those. */
-const respondingSentinels = ({ nodes }: TopologySnapshot, ids?: readonly string[]): NodeSnapshot[] =>
+export const respondingSentinels = ({ nodes }: TopologySnapshot, ids?: readonly string[]): NodeSnapshot[] =>
   nodes.filter((n) => n.answer.kind === 'sentinel' && (ids === undefined || ids.includes(n.id)));
 
 /** A sentinel's view of the master with that name; undefined if it does not answer or does not monitor it. */
-const sentinelViewOf = (node: NodeSnapshot | undefined, masterName: string): SentinelView | undefined =>
-  node && sentinelViewsOf(node).find((v) => v.masterName === masterName);
+export const sentinelViewOf = (
+  node: NodeSnapshot | undefined,
+  masterName: string,
+): SentinelView | undefined => node && sentinelViewsOf(node).find((v) => v.masterName === masterName);
 
-function findLatestSentinelView(
+export function findLatestSentinelView(
   latest: TopologySnapshot,
   { id }: NodeSnapshot,
   masterName: string,
@@ -421,124 +359,7 @@ function findWrongPromotionRisk(
   return undefined;
 }
 
-type SentinelSettingRepair = RepairOf<'setQuorum' | 'setSentinelTimes' | 'setSentinelPassword'>;
-
-/** A sentinel reports a changed setting immediately, and we poll every second. */
-const SETTING_TIMEOUT_MS = 10_000;
-
-/** Before Redis 7.0, a sentinel logs in with a new password only when it connects again, which a reset makes it do. */
-const needsResetForPassword = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' && serverLacks(answer.server, 'sentinelReconnectsOnNewPassword');
-
-/** Changes settings of a monitored master on each sentinel. */
-export function planSentinelSettings(
-  repair: SentinelSettingRepair,
-  snapshot: TopologySnapshot,
-): RepairPlanResult {
-  const sentinels = respondingSentinels(snapshot, repair.sentinels);
-  const sentinelNotMonitoring = sentinels.find((sentinel) => !sentinelViewOf(sentinel, repair.masterName));
-  if (sentinelNotMonitoring)
-    return refuseRepair(text('{0} does not monitor {1}', sentinelNotMonitoring.name, repair.masterName));
-  if (sentinels.length === 0) return refuseForUnresponsiveSentinels(snapshot, repair.sentinels);
-  const steps = sentinels.map(
-    (sentinel): RepairStep => ({
-      kind: 'command',
-      what: text('{0} is set', sentinel.name),
-      node: toNodeRef(sentinel),
-      commands: [
-        ...sentinelSetCommands(repair.masterName, sentinelOptionsFor(repair, sentinel)),
-        ...(repair.kind === 'setSentinelPassword' && needsResetForPassword(sentinel)
-          ? [sentinelResetCommand(repair.masterName)]
-          : []),
-      ],
-      // Once a replica may have been promoted, a reset would leave two masters.
-      unless: (latest) => {
-        const state = findLatestSentinelView(latest, sentinel, repair.masterName)?.failoverState;
-        return needsResetForPassword(sentinel) && state !== undefined && !isFailoverBeforePromotion(state)
-          ? text('{0} is already failing over', sentinel.name)
-          : undefined;
-      },
-      until: {
-        what: text('{0} has the new settings', sentinel.name),
-        withinMs: SETTING_TIMEOUT_MS,
-        describeUnmet: (latest) => {
-          const view = findLatestSentinelView(latest, sentinel, repair.masterName);
-          return view && isSettingApplied(repair, view) ? undefined : `${sentinel.name}: not yet`;
-        },
-      },
-    }),
-  );
-  const repairPlan = createRepairPlan(repair, steps);
-  return repair.kind === 'setQuorum' ? requireChoiceForLowerQuorum(repair, repairPlan, snapshot) : repairPlan;
-}
-
-/**
- * A lower quorum hides that sentinels are missing, and lets each of those that are cut off start a failover. In a
- * topology that was created here we know them all, and the quorum that the user wanted.
- */
-function requireChoiceForLowerQuorum(
-  { quorum, masterName, sentinels }: RepairOf<'setQuorum'>,
-  repairPlan: RepairPlan,
-  snapshot: TopologySnapshot,
-): RepairPlanResult {
-  const currentQuorum = Math.max(
-    ...respondingSentinels(snapshot, sentinels).map(
-      (sentinel) => sentinelViewOf(sentinel, masterName)?.quorum ?? 0,
-    ),
-  );
-  const { spec, nodes } = snapshot;
-  const majority = majorityOf(nodes.filter(({ intended }) => intended === 'sentinel').length);
-  const isSafeQuorum = spec?.shape === 'sentinel' && (quorum === spec.quorum || quorum >= majority);
-  if (quorum >= currentQuorum || isSafeQuorum) return repairPlan;
-  return {
-    kind: 'choose',
-    question: text(
-      'With a lower quorum, fewer sentinels are needed to declare the master down. Adding sentinels is safer.',
-    ),
-    strategies: [
-      {
-        name: 'lower-quorum',
-        label: text('Lower the quorum from {0} to {1}', currentQuorum, quorum),
-        plan: repairPlan,
-      },
-    ],
-  };
-}
-
-function sentinelOptionsFor(repair: SentinelSettingRepair, sentinel: NodeSnapshot): ConfigValues {
-  switch (repair.kind) {
-    case 'setQuorum':
-      return { quorum: String(repair.quorum) };
-    case 'setSentinelTimes':
-      return {
-        'down-after-milliseconds': String(repair.downAfterMs),
-        'failover-timeout': String(repair.failoverTimeoutMs),
-      };
-    case 'setSentinelPassword':
-      // The password belongs to the default user, so a configured user name must be removed.
-      return {
-        ...(hasAuthUser(sentinel, repair.masterName) && { 'auth-user': '' }),
-        'auth-pass': PASSWORD_PLACEHOLDER,
-      };
-  }
-}
-
-const hasAuthUser = ({ evidence }: NodeSnapshot, masterName: string): boolean =>
-  evidence?.file?.logins.some(({ name, user }) => name === masterName && user !== undefined) ?? false;
-
-function isSettingApplied(repair: SentinelSettingRepair, view: SentinelView): boolean {
-  switch (repair.kind) {
-    case 'setQuorum':
-      return view.quorum === repair.quorum;
-    case 'setSentinelTimes':
-      return view.downAfterMs === repair.downAfterMs;
-    case 'setSentinelPassword':
-      // Sentinels never reveal the password. It is right if the sentinel no longer considers the master down.
-      return view.flags.join() === 'master';
-  }
-}
-
-const refuseForUnresponsiveSentinels = (
+export const refuseForUnresponsiveSentinels = (
   snapshot: TopologySnapshot,
   ids: readonly string[],
 ): RepairPlanResult => refuseAsNotResponding(text('No sentinel is responding'), ids, snapshot);

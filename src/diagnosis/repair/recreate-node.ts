@@ -24,7 +24,7 @@ import {
   describeUndoProblems,
 } from '../../topologies/temporary-changes/undo-changes';
 import { type RecreateStep, recreatedVolumeName } from '../repair-plans/repair-step';
-import { rewriteSentinelFile } from '../repair-plans/sentinels';
+import { rewriteSentinelFile } from '../repair-plans/sentinel-file';
 import { nodeOfStep } from './repair-context';
 
 const SENTINEL_CONFIG_FILE = 'sentinel.conf';

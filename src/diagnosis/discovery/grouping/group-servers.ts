@@ -7,19 +7,19 @@ import { areDeployedTogether, areInSameComposeProject } from './container-proxim
 import { DisjointSets } from './disjoint-sets';
 import {
   areUnrelatedMasters,
-  findIntendedClusterPeers,
+  hasReplicaLikeName,
+  hasServerCrashed,
+  isStoppedWithoutAddress,
+} from './grouping-hints';
+import { findIntendedClusterPeers } from './intended-cluster-peers';
+import {
   findIntendedMaster,
   findMasterInOtherProject,
   findMasterOfSiblings,
   findProjectMaster,
   findStoppedComposeService,
-  hasReplicaLikeName,
-  hasServerCrashed,
-  isStoppedWithoutAddress,
-  type MissingPeerMention,
-  refersToFormerReplicaPort,
-  referToSameMissingPeer,
-} from './intended-peers';
+} from './intended-masters';
+import { type MissingPeerMention, refersToFormerReplicaPort, referToSameMissingPeer } from './missing-peers';
 import { formatPeerAddress, PeerFinder } from './peer-finder';
 import { type PeerReference, peerReferencesIn, sentinelMentionsIn } from './peer-references';
 import { discardAnswersOfUnrelatedServers, findDuplicateObservations } from './same-server';
@@ -62,8 +62,8 @@ interface GroupDraft {
  * Servers are grouped by ids if they report them, and otherwise by addresses. A sentinel belongs to the group of every
  * master it monitors. A server that does not respond stays in its last group unless others mention it. A server that
  * has not run since it was discovered belongs to a group only if other servers, its files, or its command say so.
- * Servers that were meant to be connected, but are not, form one group as well (intended-peers.ts), as do those that
- * the user grouped explicitly.
+ * Servers that were meant to be connected, but are not, form one group as well (intended-masters.ts,
+ * intended-cluster-peers.ts), as do those that the user grouped explicitly.
  * @param hostAddresses addresses of the engine's host, if known
  */
 export function groupServers<S extends ServerObservation>(

@@ -3,7 +3,8 @@ import type { GroupingUncertainty } from '../../../core/model/snapshot';
 import { onlyItem } from '../../../core/model/util/collections';
 import { areInSameComposeProject, haveCommonNetwork } from './container-proximity';
 import type { ServerGroup } from './group-servers';
-import { hasReplicaLikeName, isLoneClusterNode, serverNameStemOf } from './intended-peers';
+import { hasReplicaLikeName, serverNameStemOf } from './grouping-hints';
+import { isLoneClusterNode } from './intended-cluster-peers';
 import { type ContainerObservation, replicationStateOf } from './server-observation';
 
 /**

@@ -5,7 +5,7 @@ import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import type { RepairPlanResult } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { rewriteSentinelFile } from '../../../../src/diagnosis/repair-plans/sentinels';
+import { rewriteSentinelFile } from '../../../../src/diagnosis/repair-plans/sentinel-file';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
 const lines = (planned: RepairPlanResult): string[] =>

@@ -21,6 +21,9 @@ interface ProcessStatus {
 
 const BOOT_ID = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
 
+/** The process has exited, perhaps while it was being read, or `hidepid` hides it because it is another user's. */
+const GONE_OR_HIDDEN_CODES: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', 'EPERM']);
+
 /** Reads `/proc/PID/stat` (proc(5)). @returns undefined if the process has exited, even if it is still a zombie */
 function readProcessStatus(pid: number): ProcessStatus | undefined {
   try {
@@ -39,9 +42,10 @@ function readProcessStatus(pid: number): ProcessStatus | undefined {
       cpuTicks: ticks,
       started,
     };
-  } catch {
-    // It exited, perhaps while it was being read.
-    return undefined;
+  } catch (error) {
+    // Any other error, such as a lack of file descriptors, must not make a running process count as exited.
+    if (error instanceof Error && 'code' in error && GONE_OR_HIDDEN_CODES.has(error.code)) return undefined;
+    throw error;
   }
 }
 

@@ -6,6 +6,7 @@ import {
   ignoreErrors,
   isInstanceOf,
   throwIfCancelled,
+  warnOnError,
   withNothingChanged,
 } from '../../core/model/failure';
 import { slotOwnershipSignature } from '../../core/model/parse/cluster-nodes';
@@ -140,7 +141,9 @@ async function sendClusterFailover(
       stepLog.report(text('{0} is master', successor.name));
       // Before Redis 7.0, the old master keeps writers waiting for 10 s (redis/redis#9618). If it does not respond, that
       // ends by itself.
-      await oldMaster?.sendUnderLock([CLIENT_UNPAUSE_COMMAND], 1000).catch(() => {});
+      await oldMaster
+        ?.sendUnderLock([CLIENT_UNPAUSE_COMMAND], 1000)
+        .catch(warnOnError(stepLog.log, `unpausing the clients of ${oldMaster.name}`));
       return elapsedMs;
     }
     await sleep(2);

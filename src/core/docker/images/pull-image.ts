@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { addAbortSignal } from 'node:stream';
-import { Cancelled, errorMessage, Failure, type FailureRemedy } from '../../model/failure';
+import { Cancelled, catchFailure, errorMessage, Failure, type FailureRemedy } from '../../model/failure';
 import { OFFICIAL_IMAGES, serverImagesAmong } from '../../model/images/official-images';
 import { joinTexts, type Text, text } from '../../model/text';
 import { userActionTitle } from '../../model/user-actions';
@@ -68,8 +68,8 @@ async function withPullAdvice(
   if (/no space left/i.test(why)) return failure;
   // An engine that cannot answer these requests has nothing to add, and the failure of the pull says why.
   const [mirrors, images] = await Promise.all([
-    listRegistryMirrors(engine).catch(() => []),
-    listLocalImages(engine).catch(() => []),
+    listRegistryMirrors(engine).catch(catchFailure(() => [])),
+    listLocalImages(engine).catch(catchFailure(() => [])),
   ]);
   const isOfficial = OFFICIAL_IMAGES.includes(name);
   const isMirrored = prefix === undefined && mirrors.length > 0;

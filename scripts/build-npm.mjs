@@ -12,7 +12,7 @@ const project = JSON.parse(readFileSync('package.json', 'utf8'));
 // Tests that run side by side each build into a folder of their own.
 const outdir = process.env.NPM_PACKAGE_FOLDER ?? 'dist-npm';
 rmSync(outdir, { recursive: true, force: true });
-const entryPoints = ['src/cli/main.ts', 'src/cli/library.ts', 'src/cli/keeper.ts'];
+const entryPoints = ['src/cli/main.ts', 'src/cli/library.ts', 'src/cli/worker.ts'];
 const built = await Promise.all(
   nodeTargets({ entryPoints, outdir, target: 'node26', production: true }).map((target) => build(target)),
 );

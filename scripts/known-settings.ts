@@ -19,7 +19,10 @@ async function main(): Promise<void> {
   const servers = PROBED_IMAGES.map(settingsOf);
   const settings = [...new Set(servers.flatMap((one) => [...one.keys()]))].sort().map((name) => ({
     name,
-    form: { ...unite(servers.flatMap((one) => one.get(name) ?? [])), after: lastWithout(name, servers) },
+    form: {
+      ...unite(servers.flatMap((one) => one.get(name) ?? [])),
+      addedAfterVersion: lastWithout(name, servers),
+    },
   }));
   const table = groupBy(settings, ({ form }) => JSON.stringify(form)).map((alike) => ({
     ...alike[0].form,

@@ -11,7 +11,7 @@ import type { Log } from './core/model/log';
 import type { EngineMonitor } from './core/monitor/engine-monitor';
 import { EngineSession, EngineSessions, MonitoringSession } from './core/sessions/engine-sessions';
 import { TopologyLocks } from './core/sessions/topology-locks';
-import { createMonitor, FEATURES } from './features';
+import { createEngineMonitor, FEATURES } from './features';
 import type { TopologyPageCall } from './protocol';
 import { stopAllTrafficAndRemoveKeys } from './topologies/traffic/running-traffic';
 import { registerAssistantTools } from './ui/assistant-tools';
@@ -65,7 +65,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   setRegistryPrefixSource(settings.registryPrefix);
   const migrations = new MigrationRegistry();
   const locks = new TopologyLocks(() => (workspace.name ? `${workspace.name} (${hostname()})` : hostname()));
-  const sessions = createSessions(context, log, migrations);
+  const sessions = createEngineSessions(context, log, migrations);
   const addressSession = new MonitoringSession(
     {
       monitor: new SavedAddressMonitor(context, log),
@@ -103,10 +103,10 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     sessions,
     log,
     async ({ id }, examination) =>
-      (await import('./ui/deferred')).predictNextStart(commandContext.forEngineHosting(id), examination),
+      (await import('./ui/deferred')).predictNextStart(commandContext.contextForEngineOf(id), examination),
   );
   const runDashboardCall = async (id: string, call: TopologyPageCall) =>
-    (await import('./ui/deferred')).runPageCall(commandContext.forEngineHosting(id), id, call);
+    (await import('./ui/deferred')).runPageCall(commandContext.contextForEngineOf(id), id, call);
   const panels: DashboardPanels = new DashboardPanels(
     context,
     createPanelBackends(sessions, migrations, nextStarts),
@@ -116,13 +116,13 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   // The environment may hold a password, so it must not be written to disk. Terminals restored after a reload lose it.
   context.environmentVariableCollection.persistent = false;
   const commandContext = createCommandContext(sessions.main, {
-    sessions,
-    features: FEATURES,
+    engineSessions: sessions,
+    featureHooks: FEATURES,
     log,
     migrations,
     locks,
     maxBlockingCallMs: settings.migrationBlockBudgetMs,
-    notify: (what, options) => showNotices(log, [{ what, ...options }]),
+    notify: (what, options) => showNotices(log, [{ message: what, ...options }]),
     isDashboardVisible: (topologyId) => panels.isVisible(topologyId),
     version: String(context.extension.packageJSON.version),
     openDashboard: (topologyId, wantedView, preserveFocus) =>
@@ -132,14 +132,14 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
         .get(sessions.watchedAddressSessionOf(nodeId) ?? sessions.sessionOf(nodeId) ?? sessions.main)
         ?.show(nodeId),
     showReport,
-    reveal: (id) => view.reveal(id),
+    revealInTree: (id) => view.reveal(id),
     terminalEnvironment: context.environmentVariableCollection,
     workspaceState: context.workspaceState,
     globalState: context.globalState,
     storageFolder: context.globalStorageUri.fsPath,
     showExtensionLog: () => outputChannel.show(),
-    nextStarts,
-    isTrusted: () => workspace.isTrusted,
+    nextStartCache: nextStarts,
+    isWorkspaceTrusted: () => workspace.isTrusted,
   });
   context.subscriptions.push(
     followDockerContext(sessions),
@@ -158,7 +158,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     registerAssistantTools(commandContext, context.extension),
     sessions.attachToAll(({ monitor }) => ({ dispose: () => panels.closeAllOf(monitor) })),
     sessions.attachToEngines((session) =>
-      cleanUpInterruptedWork(commandContext.forEngineHosting(session.id)),
+      cleanUpInterruptedOperations(commandContext.contextForEngineOf(session.id)),
     ),
     reportComposeProblems(nextStarts, log, lintRulesUrl(context.extension.packageJSON)),
     nextStarts,
@@ -185,20 +185,20 @@ const lintRulesUrl = ({ homepage, version }: { homepage?: string; version: strin
   homepage && `${homepage}/blob/v${version}/docs/lint.md`;
 
 /** The engines selected in the settings. Each is connected to on first use. */
-export function createSessions(
+export function createEngineSessions(
   { secrets }: ExtensionContext,
   log: Log,
   migrations: MigrationRegistry,
 ): EngineSessions {
   const sessions: EngineSessions = new EngineSessions((engineSetting) => {
-    const monitor: EngineMonitor = createMonitor({
+    const monitor: EngineMonitor = createEngineMonitor({
       endpoint: () => resolveEndpointAndStartBuiltIn(engineSetting),
       peekEndpoint: () => engineEndpoint(engineSetting),
       log,
       intervalMs: settings.pollIntervalMs,
-      discovery: settings.discovery,
-      containers: settings.containers,
-      secrets,
+      discoverySettings: settings.discovery,
+      containerSettings: settings.containers,
+      secretStore: secrets,
       otherMonitors: () => sessions.all.map((one) => one.monitor).filter((one) => one !== monitor),
     });
     const isMigratingSlots = (id: string) => migrations.progressOf(id) !== undefined;
@@ -217,9 +217,9 @@ export function createSessions(
 }
 
 /** Cleans up after drills whose windows were closed, and operations that have left temporary changes, as soon as any are listed. */
-function cleanUpInterruptedWork(context: CommandContext): Disposable {
+function cleanUpInterruptedOperations(context: CommandContext): Disposable {
   const { store } = context.monitor;
-  const runDeferred = (name: 'undoInterruptedDrills' | 'undoAllLeftChanges', logLabel: string): void => {
+  const runDeferred = (name: 'undoInterruptedDrills' | 'undoAllLeftoverChanges', logLabel: string): void => {
     import('./ui/deferred')
       .then((deferred) => deferred[name](context))
       .catch((error: unknown) => context.log.error(`${logLabel}: ${errorMessage(error)}`));
@@ -228,7 +228,7 @@ function cleanUpInterruptedWork(context: CommandContext): Disposable {
     if (kind !== 'list') return;
     if (store.interruptedDrills.length > 0) runDeferred('undoInterruptedDrills', 'interrupted drills');
     if (store.topologies.some(({ temporaryChanges }) => temporaryChanges === 'left'))
-      runDeferred('undoAllLeftChanges', 'interrupted operations');
+      runDeferred('undoAllLeftoverChanges', 'interrupted operations');
   });
   return new Disposable(unsubscribe);
 }
@@ -272,7 +272,7 @@ function registerCommands(
   let preloadTimer: NodeJS.Timeout | undefined;
   return Disposable.from(
     new Disposable(
-      context.sessions.subscribe(() => {
+      context.engineSessions.subscribe(() => {
         preloadTimer ??= setTimeout(preload, PRELOAD_DELAY_MS);
       }),
     ),

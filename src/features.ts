@@ -34,18 +34,18 @@ export const FEATURES: MonitorFeatures & SessionFeatures & FeatureHooks = {
     app.monitor.store.interruptedDrills.length > 0
       ? (await loadOnDemand()).undoInterruptedDrillsOf(app, ...rest)
       : [],
-  observePrograms: async (...args) => (await loadOnDemand()).runWhileObservingPrograms(...args),
-  programNames: async (...args) => (await loadOnDemand()).listConnectedProgramNames(...args),
+  observeClientPrograms: async (...args) => (await loadOnDemand()).runWhileObservingPrograms(...args),
+  clientProgramNames: async (...args) => (await loadOnDemand()).listConnectedProgramNames(...args),
   beforeNodeAction: async (...args) => (await loadOnDemand()).prepareToRecordNodeAction(...args),
   async beforeTopologyRemoval(app, id) {
     const exercises = await listLiveExercises(await app.monitor.connect(), app.monitor.store);
     if (exercises.some(({ topology }) => topology.id === id))
       await (await loadOnDemand()).storeExerciseResult(app, id);
   },
-  nextStartOf: async (...args) => (await loadOnDemand()).predictNextStart(...args),
+  predictNextComposeStart: async (...args) => (await loadOnDemand()).predictNextStart(...args),
 };
 
-export const createMonitor = (options: EngineMonitorOptions): EngineMonitor =>
+export const createEngineMonitor = (options: EngineMonitorOptions): EngineMonitor =>
   new EngineMonitor(options, FEATURES);
 
 /**
@@ -69,15 +69,15 @@ export function createHeadlessApplication(
   const { activity, diagnostics } = session;
   const app: ClosableApplication = {
     monitor,
-    sessions,
-    features: FEATURES,
+    engineSessions: sessions,
+    featureHooks: FEATURES,
     log: monitor.log,
     activity,
     migrations,
     diagnostics,
     locks,
     version,
-    forEngineHosting: () => app,
+    contextForEngineOf: () => app,
     notify,
     maxBlockingCallMs: () => 20,
     async close() {

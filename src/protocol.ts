@@ -6,9 +6,9 @@ import type { Finding } from './core/model/rules/rule';
 import type { LastMigrationOutcome, MigrationProgress } from './core/model/slots/migration-progress';
 import type {
   ClusterView,
-  DataAnswer,
-  NodeAnswer,
+  DataPollResult,
   NodeSnapshot,
+  PollResult,
   TopologySnapshot,
 } from './core/model/snapshot';
 import type { Text } from './core/model/text';
@@ -94,20 +94,20 @@ export type PageSnapshot = Omit<TopologySnapshot, 'spec'>;
  * A node in an update. A cluster node's view of all the other nodes makes up most of its answer and seldom changes:
  * `same` stands for the view in the previous message.
  */
-export interface UpdatedNode extends Omit<NodeSnapshot, 'answer'> {
-  readonly answer:
-    | Exclude<NodeAnswer, DataAnswer>
-    | (Omit<DataAnswer, 'cluster'> & { readonly cluster: ClusterView | 'same' | undefined });
+export interface UpdatedNode extends Omit<NodeSnapshot, 'pollResult'> {
+  readonly pollResult:
+    | Exclude<PollResult, DataPollResult>
+    | (Omit<DataPollResult, 'cluster'> & { readonly cluster: ClusterView | 'same' | undefined });
 }
 
-/** Changes since the previous revision: only nodes that differ are sent; `order` lists every node that exists. */
+/** Changes since the previous revision: only nodes that differ are sent; `allNodeIds` lists every node that exists. */
 export interface PageUpdate
   extends Pick<
     TopologySnapshot,
-    'revision' | 'name' | 'shape' | 'state' | 'joining' | 'exercise' | 'runningOperations' | 'partition'
+    'revision' | 'name' | 'shape' | 'state' | 'joiningNodes' | 'exercise' | 'runningOperations' | 'partition'
   > {
-  readonly nodes: readonly UpdatedNode[];
-  readonly order: readonly string[];
+  readonly changedNodes: readonly UpdatedNode[];
+  readonly allNodeIds: readonly string[];
 }
 
 /** Messages from the extension to the page. */
@@ -132,7 +132,7 @@ export type MessageToPage =
       readonly kind: 'update';
       readonly update: PageUpdate;
       readonly now: number;
-      /** Points added since the previous message. `update.order` tells which nodes still exist. */
+      /** Points added since the previous message. `update.allNodeIds` tells which nodes still exist. */
       readonly history: HistorySeriesByNode;
     }
   /** Changes of the activity since the previous message of this kind, or since hydration. */
@@ -163,7 +163,7 @@ export type MessageToPage =
   /** The topology no longer exists. */
   | { readonly kind: 'gone' }
   /** The engine is not responding, so the page shows stale data; undefined once it responds again. */
-  | { readonly kind: 'engine'; readonly trouble: Text | undefined }
+  | { readonly kind: 'engine'; readonly engineError: Text | undefined }
   /** A call is still in progress; sent every {@link CALL_HEARTBEAT_INTERVAL_MS} until the reply. */
   | { readonly kind: 'working'; readonly id: number }
   | { readonly kind: 'reply'; readonly id: number; readonly result: PageCallResult };
@@ -175,16 +175,16 @@ export const CALL_HEARTBEAT_INTERVAL_MS = 10_000;
 export interface ExerciseStepStatus {
   readonly step: number;
   /** Why its checks do not pass. */
-  readonly missing?: Text | undefined;
+  readonly checkFailureReason?: Text | undefined;
   /** Set while its actions run. */
-  readonly doing?: Text | undefined;
+  readonly progressMessage?: Text | undefined;
   /** Why the learner's last request failed, in the user's language. */
-  readonly failure?: string | undefined;
+  readonly requestError?: string | undefined;
 }
 
 export interface MigrationStatus {
   readonly progress?: MigrationProgress | undefined;
-  readonly ended?: LastMigrationOutcome | undefined;
+  readonly lastOutcome?: LastMigrationOutcome | undefined;
 }
 
 /** The forms for moving slots. */
@@ -199,11 +199,11 @@ export type SlotMoveForm = (typeof SLOT_MOVE_FORMS)[number];
 export type RequestedDashboardView =
   | { readonly form: SlotMoveForm; readonly node?: string }
   /** The drill, identified by the time its fault began. */
-  | { readonly drill: number }
+  | { readonly drillFaultAt: number }
   /** The id of the node to type on. */
-  | { readonly console: string }
+  | { readonly consoleNodeId: string }
   /** The id of the node whose details to show. */
-  | { readonly inspect: string };
+  | { readonly detailsNodeId: string };
 
 /** `value` is the answer to a `PageQueryCall`; actions have none. */
 export type PageCallResult =
@@ -218,16 +218,16 @@ export interface OfferedRemedy {
 
 const isUpdatedNode = objectWith({
   id: isString,
-  answer: objectWith({ cluster: optional((view) => view === 'same' || isRecord(view)) }),
+  pollResult: objectWith({ cluster: optional((view) => view === 'same' || isRecord(view)) }),
 });
 
 const isFinding = objectWith({ id: isString, what: isRecord, evidence: Array.isArray, remedy: isRecord });
 
 const REQUESTED_VIEW_GUARDS: readonly Guard[] = [
   objectWith({ form: oneOf(SLOT_MOVE_FORMS), node: optional(isString) }),
-  objectWith({ drill: isNumber }),
-  objectWith({ console: isString }),
-  objectWith({ inspect: isString }),
+  objectWith({ drillFaultAt: isNumber }),
+  objectWith({ consoleNodeId: isString }),
+  objectWith({ detailsNodeId: isString }),
 ];
 
 const GUARDS_BY_KIND: Readonly<Record<MessageToPage['kind'], Guard>> = {
@@ -238,12 +238,12 @@ const GUARDS_BY_KIND: Readonly<Record<MessageToPage['kind'], Guard>> = {
     activity: listOf(isActivityEntry),
   }),
   update: objectWith({
-    update: objectWith({ nodes: listOf(isUpdatedNode), order: isStringArray }),
+    update: objectWith({ changedNodes: listOf(isUpdatedNode), allNodeIds: isStringArray }),
     history: recordWithValues(isRecord),
   }),
-  activity: objectWith({ changed: listOf(isActivityEntry), removed: isStringArray }),
-  migration: objectWith({ progress: optional(isRecord), ended: optional(isRecord) }),
-  console: objectWith({ modes: isRecord, entries: listOf(isConsoleEntry) }),
+  activity: objectWith({ changedEntries: listOf(isActivityEntry), removedIds: isStringArray }),
+  migration: objectWith({ progress: optional(isRecord), lastOutcome: optional(isRecord) }),
+  console: objectWith({ promptSuffixByNode: isRecord, entries: listOf(isConsoleEntry) }),
   open: (view) => REQUESTED_VIEW_GUARDS.some((guard) => guard(view)),
   selected: objectWith({ node: isString }),
   findings: objectWith({ findings: listOf(isFinding) }),
@@ -267,7 +267,7 @@ const hasKind = objectWith<MessageToPage>({ kind: oneOf(Object.keys(GUARDS_BY_KI
 const DEFAULTS_BY_KIND: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   hydrate: { history: {}, activity: [] },
   update: { history: {} },
-  activity: { changed: [], removed: [] },
+  activity: { changedEntries: [], removedIds: [] },
 };
 
 /** Validates the outer structure of a message from the extension; undefined if it is malformed or not one of ours. */

@@ -6,7 +6,7 @@ import {
   topologyCapabilities,
 } from '../src/core/model/capabilities';
 import { needsRepair } from '../src/core/model/health/topology-health';
-import { awaitsManualWiring } from '../src/core/model/manual-mode';
+import { awaitsManualSetup } from '../src/core/model/manual-mode';
 import { repairableFindings } from '../src/core/model/rules/rule';
 import { isReadOnly } from '../src/core/model/sources';
 import { currentStepIndex } from '../src/learn/goals/exercise-steps';
@@ -25,12 +25,21 @@ import { iconButton, openContextMenu, textButton } from './widgets/controls';
  * the rest.
  */
 export function titleBar(context: RenderContext): VNode {
-  const { snapshot, findings, engineName, tls, pageActions, runningActionOf, engineProblem } = context;
+  const {
+    snapshot,
+    findings,
+    engineName,
+    usesTls: tls,
+    pageActions,
+    runningActionOf,
+    engineProblem,
+  } = context;
   const availableActions = new Set<string>(topologyCapabilities(snapshot));
   if (repairableFindings(findings).length > 0) availableActions.add('repairable');
   const isEngineUnreachable = engineProblem !== undefined;
   const areActionsDisabled = runningActionOf()?.kind === 'running' || isEngineUnreachable;
-  const actionHandler = (action: PageTopologyAction) => () => pageActions.call({ name: 'topology', action });
+  const actionHandler = (action: PageTopologyAction) => () =>
+    pageActions.runCommand({ name: 'topology', action });
   const quietButton = (
     action: PageTopologyAction,
     icon: Parameters<typeof iconButton>[0],
@@ -40,7 +49,7 @@ export function titleBar(context: RenderContext): VNode {
       key: action,
       icon,
       kind: 'quiet',
-      collapsesToIcon: shrinks,
+      iconCollapseOrder: shrinks,
       disabled: areActionsDisabled,
     });
   // The manifest's `webview/context` menu entries match these words.
@@ -59,7 +68,7 @@ export function titleBar(context: RenderContext): VNode {
     (word) => !additions.some((addition) => addition === word),
   );
   // In an exercise, these actions wait until the learner has connected the nodes.
-  const areNodesConnected = !awaitsManualWiring(snapshot);
+  const areNodesConnected = !awaitsManualSetup(snapshot);
   // An engine without a name is called by its address. That of a local socket tells nothing about the topology.
   const engineLabel = /^(unix|npipe):/.test(engineName) ? '' : engineName;
   const facts = [shapeLabel(context), serverVersionsLabel(snapshot), tls ? 'TLS' : '', engineLabel];
@@ -83,7 +92,7 @@ export function titleBar(context: RenderContext): VNode {
         textButton(t('Move Slots…'), openReshardForm, {
           key: 'reshard',
           icon: 'move',
-          collapsesToIcon: 'last',
+          iconCollapseOrder: 'last',
           kind: 'quiet',
           disabled: isEngineUnreachable,
         }),
@@ -105,10 +114,10 @@ export function titleBar(context: RenderContext): VNode {
           key: 'copyConnectionCode',
           icon: 'plug',
           kind: isReadyToConnect(context) ? 'primary' : 'quiet',
-          collapsesToIcon: 'last',
+          iconCollapseOrder: 'last',
           disabled: areActionsDisabled,
         }),
-      !context.drill && !context.programs && consoleToggle(context),
+      !context.openDrillReport && !context.openProgramsReport && consoleToggle(context),
       isReadOnly(snapshot)
         ? quietButton('copyDiagnosis', 'copy')
         : iconButton('ellipsis', t('More actions'), openContextMenu, {
@@ -119,7 +128,11 @@ export function titleBar(context: RenderContext): VNode {
   );
 }
 
-function urgentAction({ snapshot, findings, migration }: RenderContext): PageTopologyAction | undefined {
+function urgentAction({
+  snapshot,
+  findings,
+  migrationStatus: migration,
+}: RenderContext): PageTopologyAction | undefined {
   if (snapshot.nodes.some((node) => discoveredCapabilities(node, snapshot).includes('locked')))
     return 'enterPassword';
   // A learner is meant to find the fault, and a migration opens slots on purpose.
@@ -130,21 +143,40 @@ function urgentAction({ snapshot, findings, migration }: RenderContext): PageTop
 
 /** Whether all is well and nothing else asks for attention, so that the next step is to use the topology. */
 function isReadyToConnect(context: RenderContext): boolean {
-  const { snapshot, health, engineProblem, nextStart, migration, runningDrill, drill, programs } = context;
+  const {
+    snapshot,
+    health,
+    engineProblem,
+    nextStart,
+    migrationStatus: migration,
+    runningDrill,
+    openDrillReport: drill,
+    openProgramsReport: programs,
+  } = context;
   if (health.level !== 'ok' || engineProblem || urgentAction(context) || nextStart?.hasPatch) return false;
   if (migration.progress || runningDrill || drill || programs) return false;
-  return !snapshot.exercise && !currentSlotMoveDraft() && context.consoleModel.paste.state !== 'review';
+  return (
+    !snapshot.exercise && !currentSlotMoveDraft() && context.consoleModel.pasteController.state !== 'review'
+  );
 }
 
 /** The action that the topology's state calls for. Fault injection is only offered if all is well. */
 function stateDependentButton(context: RenderContext): VNodeChild {
-  const { snapshot, health, migration, pageActions, runningActionOf, engineProblem } = context;
+  const {
+    snapshot,
+    health,
+    migrationStatus: migration,
+    pageActions,
+    runningActionOf,
+    engineProblem,
+  } = context;
   // The header offers to start a topology that is stopped as a whole.
   if (snapshot.state !== 'complete' || engineProblem || areAllNodesStopped(snapshot)) return undefined;
   // A drill brings back the node that it has broken. A partition has to be healed first, which the header offers.
   if (context.runningDrill || snapshot.partition) return undefined;
   const disabled = runningActionOf()?.kind === 'running';
-  const actionHandler = (action: PageTopologyAction) => () => pageActions.call({ name: 'topology', action });
+  const actionHandler = (action: PageTopologyAction) => () =>
+    pageActions.runCommand({ name: 'topology', action });
   const primaryButton = (action: PageTopologyAction): VNode =>
     textButton(actionLabel(action), actionHandler(action), { key: 'state', kind: 'primary', disabled });
   const urgentTopologyAction = urgentAction(context);
@@ -152,9 +184,9 @@ function stateDependentButton(context: RenderContext): VNodeChild {
   const stoppedNodes = snapshot.nodes.filter((node) => containerCapabilities(node).includes('startable'));
   const [firstStopped] = stoppedNodes;
   if (firstStopped && stoppedNodes.length === 1) {
-    const start = () => pageActions.call({ name: 'node', node: firstStopped.id, action: 'start' });
+    const start = () => pageActions.runCommand({ name: 'node', node: firstStopped.id, action: 'start' });
     return textButton(t('Start {0}', firstStopped.name), start, {
-      collapsesToIcon: 'late',
+      iconCollapseOrder: 'late',
       key: 'state',
       icon: 'debug-start',
       kind: 'quiet',
@@ -165,7 +197,7 @@ function stateDependentButton(context: RenderContext): VNodeChild {
     return textButton(actionLabel('startAll'), actionHandler('startAll'), {
       key: 'state',
       icon: 'debug-start',
-      collapsesToIcon: 'late',
+      iconCollapseOrder: 'late',
       kind: 'quiet',
       disabled,
     });
@@ -174,7 +206,7 @@ function stateDependentButton(context: RenderContext): VNodeChild {
   return textButton(actionLabel('drill'), actionHandler('drill'), {
     key: 'state',
     icon: 'beaker',
-    collapsesToIcon: 'late',
+    iconCollapseOrder: 'late',
     kind: 'quiet',
     disabled,
   });

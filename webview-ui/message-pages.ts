@@ -8,7 +8,7 @@ import { type IconName, icon } from './widgets/icons';
  * Shown until the extension first answers: the outlines of the page's parts, so that nothing jumps when they arrive.
  */
 export function loadingPage(
-  isExtensionSilent: boolean,
+  isExtensionUnresponsive: boolean,
   engineProblem: Text | undefined,
   retry: () => void,
 ): VNode {
@@ -19,7 +19,7 @@ export function loadingPage(
       t('The topology appears as soon as the engine responds.'),
       tryAgainButton(retry),
     );
-  if (isExtensionSilent)
+  if (isExtensionUnresponsive)
     return messagePage(
       'sync',
       t('The extension has not responded for {0} s.', 10),

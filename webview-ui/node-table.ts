@@ -1,5 +1,5 @@
-import { peerReportOn } from '../src/core/model/answers/peer-reports';
 import { formatBytes, shortId } from '../src/core/model/format';
+import { peerReportOn } from '../src/core/model/poll-results/peer-reports';
 import type { NodeSnapshot } from '../src/core/model/snapshot';
 import { sourceHasAbility } from '../src/core/model/sources';
 import { lagBytes, nodeAddressOf, observedRole } from '../src/core/model/topology';
@@ -78,7 +78,8 @@ const nodeButton = (node: NodeSnapshot, { healthOf, pageActions }: RenderContext
 
 function columnsOf(context: RenderContext): readonly NodeTableColumn[] {
   const { snapshot } = context;
-  const dataAnswerOf = ({ answer }: NodeSnapshot) => (answer.kind === 'data' ? answer : undefined);
+  const dataPollResultOf = ({ pollResult }: NodeSnapshot) =>
+    pollResult.kind === 'data' ? pollResult : undefined;
   const numericColumn = (
     read: (node: NodeSnapshot) => number | undefined,
     format: (n: number) => string,
@@ -113,10 +114,13 @@ function columnsOf(context: RenderContext): readonly NodeTableColumn[] {
     },
     {
       label: t('Offset'),
-      ...numericColumn((node) => dataAnswerOf(node)?.replication.offset, formatLocalNumber),
+      ...numericColumn((node) => dataPollResultOf(node)?.replication.offset, formatLocalNumber),
     },
     { label: t('Lag'), ...numericColumn((node) => lagBytes(node, snapshot), formatBytes) },
-    { label: t('Memory'), ...numericColumn((node) => dataAnswerOf(node)?.server.usedMemory, formatBytes) },
+    {
+      label: t('Memory'),
+      ...numericColumn((node) => dataPollResultOf(node)?.server.usedMemory, formatBytes),
+    },
     { label: t('Server'), cellText: (node) => serverVersionLabel(node) ?? EMPTY_CELL },
     inContainers && {
       label: t('Container id'),
@@ -132,7 +136,7 @@ export function nodeRoleLabel(node: NodeSnapshot, { snapshot }: Pick<RenderConte
   if (role === 'master') return t('master');
   if (role === 'replica') return t('replica');
   if (role === 'sentinel') return t('sentinel');
-  if (snapshot.origin === 'created' && node.intended === 'sentinel') return t('sentinel');
+  if (snapshot.origin === 'created' && node.intendedRole === 'sentinel') return t('sentinel');
   return node.container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 

@@ -14,7 +14,7 @@ import { focusConsole } from './console/fields';
 import { isCurrentMaster } from './console/follow';
 import { ConsoleModel } from './console/model';
 import { type PersistedConsole, readPersistedConsole } from './console/persisted-console';
-import { ConsoleSpace } from './console/room';
+import { ConsoleFitMeasurer } from './console/room';
 import { diagram } from './diagram/diagram';
 import { withClientProgramCards } from './diagram/programs';
 import { drillReportView } from './drill/drill-report';
@@ -37,12 +37,12 @@ import { returnFocusAfterMenus } from './rendering/menu-focus';
 import { patchChildren } from './rendering/patch';
 import { scrollIntoViewIfHidden } from './rendering/reveal';
 import { withShortNodeNames } from './rendering/short-names';
-import { registerToolkit } from './rendering/toolkit';
+import { registerWebComponents } from './rendering/toolkit';
 import { expandActivityEntry } from './side-panel/activity';
 import { sidePanel } from './side-panel/side-panel';
 import { onThemeChange } from './slots/colors';
 import { countConsoleWrite } from './slots/heat/heat';
-import { moveRibbonCursorTo } from './slots/view';
+import { moveSlotCursorTo } from './slots/view';
 import { diagramActionRow } from './stage-actions';
 import { reportsSuccessfulOperation } from './state/activity-entries';
 import { ExtensionCalls } from './state/extension-calls';
@@ -72,7 +72,7 @@ const vscodeApi = acquireVsCodeApi();
 const root = document.getElementById('page') as HTMLElement;
 const extensionCalls = new ExtensionCalls((message) => vscodeApi.postMessage(message));
 const runningActions = new RunningActions(
-  (call, onSilence) => extensionCalls.request(call, onSilence),
+  (call, onUnresponsive) => extensionCalls.request(call, onUnresponsive),
   render,
 );
 let consoleLayout: ConsoleLayout = readConsoleLayout(JSON.parse(root.dataset.console ?? '{}'));
@@ -82,7 +82,7 @@ const consoleModel = new ConsoleModel(
   (entry, previous) => {
     announceConsoleEntryChange(entry, previous);
     if (entry.path?.slot === undefined) return;
-    moveRibbonCursorTo(entry.path.slot);
+    moveSlotCursorTo(entry.path.slot);
     countConsoleWrite();
   },
   (change) => {
@@ -92,7 +92,7 @@ const consoleModel = new ConsoleModel(
   readPersistedConsole((vscodeApi.getState() as Partial<PersistedState> | undefined)?.console) ??
     (consoleLayout.height === undefined ? undefined : { height: consoleLayout.height }),
 );
-const consoleSpace = new ConsoleSpace();
+const consoleSpace = new ConsoleFitMeasurer();
 let state: PageState = LOADING_STATE;
 let isHydrationOverdue = false;
 let hydrationTimer: ReturnType<typeof setTimeout> | undefined;
@@ -146,7 +146,7 @@ const pageActions: PageActions = {
       sidePanel: view.sidePanel.kind === 'node' ? { kind: 'node', id } : view.sidePanel,
     });
   },
-  proposeCommand(nodeName, line) {
+  prefillConsole(nodeName, line) {
     const node = currentNodes().find(({ name }) => name === nodeName);
     if (!node) return;
     consoleModel.proposeLine(line);
@@ -155,7 +155,8 @@ const pageActions: PageActions = {
   },
   openInTerminal(nodeName, line) {
     const node = currentNodes().find(({ name }) => name === nodeName);
-    if (node) pageActions.call({ name: 'node', node: node.id, action: 'openCli', ...(line && { line }) });
+    if (node)
+      pageActions.runCommand({ name: 'node', node: node.id, action: 'openCli', ...(line && { line }) });
   },
   showReport(drillTime) {
     if (currentSlotMoveDraft()) closeSlotMoveForm(() => {});
@@ -173,8 +174,8 @@ const pageActions: PageActions = {
     setView({ ...view, asTable });
     vscodeApi.postMessage({ kind: 'showTable', asTable });
   },
-  call: (call) => void runningActions.start(call),
-  request: (question) => extensionCalls.request(question),
+  runCommand: (call) => void runningActions.start(call),
+  callExtension: (question) => extensionCalls.request(question),
   redraw() {
     persistState();
     render();
@@ -191,7 +192,9 @@ const pinConsoleIfOther = (id: string): Partial<ViewState> =>
 
 /** The console follows the tree to the outlined card, unless a command for its present node has been begun. */
 const followTreeSelection = (id: string): Partial<ViewState> =>
-  consoleModel.draft === '' && consoleModel.paste.state !== 'review' ? pinConsoleIfOther(id) : {};
+  consoleModel.inputText === '' && consoleModel.pasteController.state !== 'review'
+    ? pinConsoleIfOther(id)
+    : {};
 
 /** Unlike a click on its card, this shows a node's details in an exercise too. */
 function showNodeDetails(id: string): void {
@@ -225,7 +228,7 @@ function persistState(): void {
     selected,
     ...persistedView,
     form: currentSlotMoveDraft(),
-    ...(consoleModel.persisted && { console: consoleModel.persisted }),
+    ...(consoleModel.persistedState && { console: consoleModel.persistedState }),
   });
 }
 
@@ -261,13 +264,13 @@ function onMessage(message: MessageToPage): void {
     return;
   }
   if (message.kind === 'open') {
-    if ('drill' in message) pageActions.showReport(message.drill);
-    else if ('console' in message) {
-      pageActions.setConsoleNode(message.console);
-      if (state.kind === 'shown' && isCurrentMaster(message.console, state.snapshot))
+    if ('drillFaultAt' in message) pageActions.showReport(message.drillFaultAt);
+    else if ('consoleNodeId' in message) {
+      pageActions.setConsoleNode(message.consoleNodeId);
+      if (state.kind === 'shown' && isCurrentMaster(message.consoleNodeId, state.snapshot))
         view = { ...view, isConsoleNodePicked: undefined };
       pageActions.showConsole(true);
-    } else if ('inspect' in message) showNodeDetails(message.inspect);
+    } else if ('detailsNodeId' in message) showNodeDetails(message.detailsNodeId);
     else openSlotMoveForm(message.form, message.node);
   }
   // Whoever starts a drill from a report wants to watch it.
@@ -286,7 +289,7 @@ function onMessage(message: MessageToPage): void {
   if (
     message.kind === 'activity' &&
     state.kind === 'shown' &&
-    reportsSuccessfulOperation(state.events, message)
+    reportsSuccessfulOperation(state.activityEntries, message)
   )
     runningActions.forgetFailures();
   const nextState = applyMessageToState(state, message);
@@ -305,7 +308,7 @@ function pageContent(): readonly VNodeChild[] {
   if (state.kind === 'loading') return [loadingPage(isHydrationOverdue, state.engineProblem, hydrate)];
   if (state.kind === 'gone') return [topologyGonePage(state.name)];
   // A console that has been typed in stays, even if its room goes.
-  if (view.isConsoleOpen === undefined && consoleModel.draft !== '') {
+  if (view.isConsoleOpen === undefined && consoleModel.inputText !== '') {
     view = { ...view, isConsoleOpen: true };
     persistState();
   }
@@ -319,7 +322,7 @@ function pageContent(): readonly VNodeChild[] {
     state,
     autoOpensConsole ? { ...view, isConsoleOpen: true } : view,
     consoleModel,
-    (owner) => runningActions.of(owner),
+    (owner) => runningActions.actionOf(owner),
     pageActions,
   );
   if (context.consoleNode && context.consoleNode.id !== view.consoleNode) {
@@ -328,20 +331,25 @@ function pageContent(): readonly VNodeChild[] {
     persistState();
   }
   // A form needs the diagram beside it. If it was opened from a report, closing it returns there.
-  if (context.drill && !currentSlotMoveDraft())
-    return [
-      el('div', { key: 'sheet', class: 'sheet' }, titleBar(context), drillReportView(context.drill, context)),
-    ];
-  if (context.programs && !currentSlotMoveDraft())
+  if (context.openDrillReport && !currentSlotMoveDraft())
     return [
       el(
         'div',
         { key: 'sheet', class: 'sheet' },
         titleBar(context),
-        programImpactReportView(context.programs, context),
+        drillReportView(context.openDrillReport, context),
       ),
     ];
-  const sheet = el(
+  if (context.openProgramsReport && !currentSlotMoveDraft())
+    return [
+      el(
+        'div',
+        { key: 'sheet', class: 'sheet' },
+        titleBar(context),
+        programImpactReportView(context.openProgramsReport, context),
+      ),
+    ];
+  const pageContainer = el(
     'div',
     {
       key: 'sheet',
@@ -359,7 +367,7 @@ function pageContent(): readonly VNodeChild[] {
       { key: 'cols', class: currentSlotMoveDraft() ? 'cols planning' : 'cols' },
       el(
         'div',
-        { key: 'stage', class: 'stage', after: (stage) => void observedHeightOf(stage) },
+        { key: 'stage', class: 'stage', afterRender: (stage) => void observedHeightOf(stage) },
         withClientProgramCards(diagram(context), context),
         consolePane(context),
         diagramActionRow(context),
@@ -369,7 +377,7 @@ function pageContent(): readonly VNodeChild[] {
       sidePanel(context),
     ),
   );
-  return [withShortNodeNames(sheet, context.snapshot)];
+  return [withShortNodeNames(pageContainer, context.snapshot)];
 }
 
 function render(): void {
@@ -399,7 +407,7 @@ function findFocusTarget(): HTMLElement | null | undefined {
 }
 
 adoptEmbeddedStyleSheet(root);
-registerToolkit();
+registerWebComponents();
 returnFocusAfterMenus();
 // After a dialog, VS Code gives the focus to the page, but to none of its elements.
 window.addEventListener('focus', () => {

@@ -13,7 +13,7 @@ export interface PageHtmlOptions {
   /** Messages that the page processes first, with the data known when it was opened. */
   readonly initialMessages?: readonly MessageToPage[];
   /** Whether a new page begins with the table of nodes instead of the diagram. */
-  readonly asTable?: boolean;
+  readonly showsNodeTable?: boolean;
   /** How the user last left the console. */
   readonly consoleLayout?: ConsoleLayout;
 }
@@ -51,7 +51,7 @@ export function pageHtml({
   lang,
   title,
   initialMessages = [],
-  asTable = false,
+  showsNodeTable: asTable = false,
   consoleLayout,
 }: PageHtmlOptions): string {
   const csp = ["default-src 'none'", `script-src 'nonce-${nonce}'`, `style-src 'nonce-${nonce}'`].join('; ');

@@ -28,11 +28,11 @@ type ChartSpan = keyof typeof POINTS_BY_SPAN;
 const MAX_LAYERS = 8;
 
 /** Commands per second over time; NaN where nothing was recorded. */
-type Series = Float64Array;
+type CommandRateSeries = Float64Array;
 
 interface ChartLayer {
   readonly color: string;
-  readonly values: Series;
+  readonly values: CommandRateSeries;
 }
 
 /** Whether programs have used the topology in the last five minutes. A few typed commands are not worth a chart. */
@@ -52,7 +52,7 @@ const layersShowTraffic = memoizeLast((layers: readonly ChartLayer[]): boolean =
 
 /** Traffic over the last minutes, with one layer per shard and marks for events. */
 export function throughputChart(context: RenderContext): VNode {
-  const { outage } = context;
+  const { currentOutage: outage } = context;
   const span = outage ? OUTAGE_SPAN_MS : DEFAULT_SPAN_MS;
   const { most: axisMax, peak, chartImage } = buildChart(layersOf(context, span));
   return el(
@@ -116,7 +116,7 @@ function maxWithoutBursts(values: readonly number[]): number {
 
 /** Hatches the current outage and the earlier ones. */
 function outageBands(
-  { outage, outages, snapshotTime, snapshot }: RenderContext,
+  { currentOutage: outage, recentOutages: outages, snapshotTime, snapshot }: RenderContext,
   span: ChartSpan,
 ): readonly VNodeChild[] {
   const positionOf = (at: number): number => Math.min(Math.max(0, 1 - (snapshotTime - at) / span), 1);
@@ -171,7 +171,7 @@ const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 const layersOf = (context: RenderContext, span: ChartSpan): readonly ChartLayer[] =>
   (span === OUTAGE_SPAN_MS ? outageSpanLayers : defaultSpanLayers)(
     JSON.stringify(shardColorsAndNodes(context)),
-    context.history,
+    context.metricsHistory,
     lastPointAt(context.snapshotTime, span),
     span,
   );
@@ -210,7 +210,7 @@ function commandRates(
   history: NodeMetricsHistory,
   end: number,
   span: ChartSpan,
-): Series {
+): CommandRateSeries {
   const pointCount = POINTS_BY_SPAN[span];
   const stepMs = span / pointCount;
   const from = end - span;
@@ -219,7 +219,7 @@ function commandRates(
   const skippedRanges: [before: number, after: number][] = [];
   for (const id of nodeIds) {
     let previousPoint: number | undefined;
-    history.commands(id)?.forEachAfter(from, (at, value) => {
+    history.masterCommandRatesOf(id)?.forEachAfter(from, (at, value) => {
       const point = Math.floor((at - from) / stepMs);
       const hasValue = !Number.isNaN(value) && point < pointCount;
       if (hasValue && previousPoint !== undefined && point - previousPoint > 1)
@@ -272,12 +272,14 @@ const sparklineOfAll = memoizeLast((layers: readonly ChartLayer[]) =>
 );
 
 /** A sparkline of a node's commands of the last minute. */
-export const nodeSparkline = (nodeId: string, { history, snapshotTime }: RenderContext): VNodeChild =>
-  sparklineOfNode(nodeId, nodeId, history, lastPointAt(snapshotTime));
+export const nodeSparkline = (
+  nodeId: string,
+  { metricsHistory: history, snapshotTime }: RenderContext,
+): VNodeChild => sparklineOfNode(nodeId, nodeId, history, lastPointAt(snapshotTime));
 
 const sparklineOfNode = memoizeLastByKey((nodeId: string, history: NodeMetricsHistory, end: number) => {
   const values: number[] = [];
-  history.of(nodeId, 'opsPerSecond')?.forEachAfter(end - 60_000, (_, value) => values.push(value));
+  history.seriesOf(nodeId, 'opsPerSecond')?.forEachAfter(end - 60_000, (_, value) => values.push(value));
   return sparkline(values);
 });
 
@@ -368,7 +370,10 @@ const isMarkedOnChart = ({ kind, severity }: ActivityEntry): boolean =>
 /** Minimum distance between marks, as a fraction of the width. Of those that would overlap, a failover or else the newest is shown. */
 const MIN_PIN_DISTANCE = 0.03;
 
-function eventPins({ events, snapshotTime, pageActions }: RenderContext, span: number): readonly VNode[] {
+function eventPins(
+  { activityEntries: events, snapshotTime, pageActions }: RenderContext,
+  span: number,
+): readonly VNode[] {
   const positionOf = ({ at }: ActivityEntry): number => 1 - (snapshotTime - at) / span;
   const pinnedEntries: ActivityEntry[] = [];
   for (const entry of events.filter(isMarkedOnChart).sort((a, b) => b.at - a.at)) {

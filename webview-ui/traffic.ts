@@ -8,13 +8,16 @@ import { textButton } from './widgets/controls';
 /** The buttons for sample traffic, as the servers report it: it may come from another window or the command line. */
 export function trafficControls({
   snapshot,
-  outage,
+  currentOutage: outage,
   engineProblem,
   pageActions,
 }: RenderContext): VNodeChild[] {
-  const servers = snapshot.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? answer.server : []));
+  const servers = snapshot.nodes.flatMap(({ pollResult }) =>
+    pollResult.kind === 'data' ? pollResult.server : [],
+  );
   if (engineProblem || snapshot.state !== 'complete' || servers.length === 0) return [];
-  const actionHandler = (action: PageTopologyAction) => () => pageActions.call({ name: 'topology', action });
+  const actionHandler = (action: PageTopologyAction) => () =>
+    pageActions.runCommand({ name: 'topology', action });
   // Start and Stop share a key, so that the keyboard focus stays on the button.
   const toggleOptions = { key: 'traffic', kind: 'small' } as const;
   const traffic = servers.find(({ sampleTraffic }) => sampleTraffic)?.sampleTraffic;
@@ -34,7 +37,7 @@ export function trafficControls({
     ];
   }
   if (outage) return [];
-  const isEmpty = servers.every(({ keys }) => keys === 0);
+  const isEmpty = servers.every(({ keyCount: keys }) => keys === 0);
   const hasLeftoverSampleData = !isEmpty && servers.some(({ hasSampleData }) => hasSampleData);
   return [
     hasLeftoverSampleData &&

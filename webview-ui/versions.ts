@@ -1,9 +1,9 @@
 import type { NodeSnapshot, TopologySnapshot } from '../src/core/model/snapshot';
 
 /** "Valkey 9.1.2"; undefined if the node is not responding. */
-export function serverVersionLabel({ answer }: NodeSnapshot): string | undefined {
-  if (answer.kind !== 'data' && answer.kind !== 'sentinel') return undefined;
-  return `${answer.server.product === 'valkey' ? 'Valkey' : 'Redis'} ${answer.server.version}`;
+export function serverVersionLabel({ pollResult }: NodeSnapshot): string | undefined {
+  if (pollResult.kind !== 'data' && pollResult.kind !== 'sentinel') return undefined;
+  return `${pollResult.server.product === 'valkey' ? 'Valkey' : 'Redis'} ${pollResult.server.version}`;
 }
 
 /** The versions of all responding nodes: usually one, but several during an upgrade. */

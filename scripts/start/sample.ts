@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import { defaultSpec } from '../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../src/core/model/topology';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
@@ -37,7 +37,7 @@ export const healthySampleRow = new RegExp(`^${NAME}\\b.*2 of 2 replicas in sync
 
 /** Runs an action with a monitor of the engine that `docker` uses. */
 async function withLab<T>(act: (monitor: EngineMonitor) => Promise<T>): Promise<T> {
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
@@ -49,7 +49,7 @@ async function withLab<T>(act: (monitor: EngineMonitor) => Promise<T>): Promise<
   }
 }
 
-const quietly: OperationContext = { signal: new AbortController().signal, step() {} };
+const quietly: OperationContext = { signal: new AbortController().signal, reportStep() {} };
 
 const sampleIn = (monitor: EngineMonitor): TopologySnapshot | undefined =>
   monitor.store.topologies.find((t) => t.name === NAME);

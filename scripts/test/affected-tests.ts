@@ -36,7 +36,7 @@ const EXCEPTION_ROWS: readonly (readonly [changed: string, tests: readonly strin
   // The proofs of data safety span these operations.
   ['src/topologies/failover/ src/topologies/slots/ src/topologies/scaling/', topologies('data-safety/')],
   [
-    'src/topologies/start-stop/ src/topologies/newest-copy/ src/topologies/holds/ src/topologies/node-actions/',
+    'src/topologies/start-stop/ src/topologies/newest-copy/ src/topologies/promotion-blocks/ src/topologies/node-actions/',
     [...topologies('data-safety/', 'start-stop/', 'apply/rolling-restart/'), ...engine('cli/states/')],
   ],
   [

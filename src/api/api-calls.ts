@@ -32,18 +32,18 @@ const operationContextOf = ({
 }: Api.ChangeOptions = {}): OperationContext => ({
   signal,
   acceptLoss,
-  step: (message) => onStep?.(render(message)),
+  reportStep: (message) => onStep?.(render(message)),
 });
 
 /** The calls of the API. They only read input and present results. */
 export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' | 'onDidChange'> {
-  const { sessions } = app;
+  const { engineSessions: sessions } = app;
   // A caller without types may pass no id, which must not select the only topology.
   const readById = (id: string): Promise<TopologySnapshot> => readTopology(app, String(id));
   const openForChange = async (id: string, options: Api.ChangeOptions | undefined) => {
     const operation = operationContextOf(options);
     const topology = await prepareTopologyForChange(app, String(id), operation);
-    return { engineApp: app.forEngineHosting(topology.id), topology, operation };
+    return { engineApp: app.contextForEngineOf(topology.id), topology, operation };
   };
   return {
     list: async () =>
@@ -54,7 +54,7 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
     },
     async findings(idOrName) {
       const { id } = await readById(idOrName);
-      const { topology, findings } = await diagnoseTopology(app.forEngineHosting(id), id);
+      const { topology, findings } = await diagnoseTopology(app.contextForEngineOf(id), id);
       assertFindingsShown(topology);
       return findings.map((finding) => toPublicFinding(finding, topology.nodes));
     },
@@ -67,7 +67,7 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
       );
       const session = engine === undefined ? sessions.main : requireEngineSession(sessions, engine);
       const { run } = await proposeTopologyCreation(
-        app.forEngineHosting(session.id),
+        app.contextForEngineOf(session.id),
         spec,
         password,
         seedDataFromFields(fields),
@@ -94,7 +94,7 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
     },
     async repair(id, finding, options = {}) {
       const { engineApp, topology, operation } = await openForChange(id, options);
-      const request = { finding: String(finding), strategy: options.strategy ?? options.way };
+      const request = { findingNameOrId: String(finding), strategy: options.strategy ?? options.way };
       const { repaired, summary } = await repairTopology(engineApp, topology.id, request, operation);
       if (repaired.length === 0) throw new Failure(summary);
     },
@@ -106,7 +106,7 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
     },
     async remove(id, options) {
       const topology = await readById(id);
-      await proposeTopologyRemoval(app.forEngineHosting(topology.id), topology).run(
+      await proposeTopologyRemoval(app.contextForEngineOf(topology.id), topology).run(
         operationContextOf(options),
       );
     },

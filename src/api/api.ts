@@ -10,7 +10,7 @@ export function createLazyTopologyLabApi(
   const loadCalls = async () => (await load()).apiCalls(app);
   return {
     version: 1,
-    onDidChange: (listener) => ({ dispose: app.sessions.subscribe(() => listener()) }),
+    onDidChange: (listener) => ({ dispose: app.engineSessions.subscribe(() => listener()) }),
     list: async () => (await loadCalls()).list(),
     snapshot: async (...args) => (await loadCalls()).snapshot(...args),
     findings: async (...args) => (await loadCalls()).findings(...args),

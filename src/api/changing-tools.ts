@@ -2,7 +2,7 @@ import { describeNextStartCaveat } from '../compose/describe-start';
 import { predictNextStartAfterOperation } from '../compose/projects/next-start';
 import { renderMarkdown } from '../core/document';
 import { render, text } from '../core/model/text';
-import { editsForUnreadNodes, planRepairs } from '../diagnosis/repair/preview-repairs';
+import { editsForUnreadableFiles, planRepairs } from '../diagnosis/repair/preview-repairs';
 import { proposeRepair } from '../diagnosis/repair/propose-repair';
 import { proposeDrill } from '../drills/drill/drill';
 import { drillReportDocument } from '../drills/drill/drill-reports';
@@ -20,7 +20,7 @@ export const failOverTool: AssistantTool = defineToolWithConfirmation(
     const snapshot = await openToolTopology(topology);
     const proposal = proposeFailover(app, snapshot, { node });
     return {
-      question: proposal,
+      confirmation: proposal,
       async run({ operation, translate }) {
         const outcome = describeFailoverOutcome(await proposal.run(operation));
         const nextStart = await predictNextStartAfterOperation(app, snapshot);
@@ -48,7 +48,7 @@ export const drillTool: AssistantTool = defineToolWithConfirmation(
       holdMs: input.holdSeconds === undefined ? undefined : input.holdSeconds * 1000,
     });
     return {
-      question: proposal,
+      confirmation: proposal,
       async run({ operation, translate }) {
         const document = drillReportDocument(topology.name, await proposal.run(operation));
         return [renderMarkdown(document, (message) => render(message, translate))];
@@ -63,7 +63,10 @@ export const reshardTool: AssistantTool = defineToolWithConfirmation(
   async (app, input, openToolTopology) => {
     const proposal = proposeReshard(app, await openToolTopology(input.topology), input);
     return {
-      question: proposal.lines.length === 0 ? undefined : { ...proposal, remarks: await proposal.estimate() },
+      confirmation:
+        proposal.stepLines.length === 0
+          ? undefined
+          : { ...proposal, remarks: await proposal.describeEstimate() },
       async run({ operation }) {
         const { summary, remarks } = await proposal.run(operation);
         return [summary, ...remarks];
@@ -77,17 +80,17 @@ export const repairTool: AssistantTool = defineToolWithConfirmation(
   ({ topology }) => text('Repairing {0}', topology),
   async (app, input, openToolTopology) => {
     const { id } = await openToolTopology(input.topology);
-    const request = { finding: input.finding, strategy: input.strategy };
+    const request = { findingNameOrId: input.finding, strategy: input.strategy };
     const preview = await planRepairs(app, id, request);
     const proposal = proposeRepair(app, preview, request);
-    const edits = editsForUnreadNodes(preview.plans, preview.nextStart);
+    const edits = editsForUnreadableFiles(preview.plans, preview.nextStartPrediction);
     return {
-      question:
+      confirmation:
         preview.plans.length > 0 ? { ...proposal, remarks: [...proposal.remarks, ...edits] } : undefined,
       async run({ operation, resolveKeyConflict, translate }) {
         const outcome = await proposeRepair(app, preview, request, resolveKeyConflict).run(operation);
         const result = toPublicRepairResult(outcome, translate);
-        const caveat = describeNextStartCaveat(outcome.nextStart);
+        const caveat = describeNextStartCaveat(outcome.nextStartPrediction);
         return [
           result.resolved
             ? `Repaired and verified: ${result.summary}${caveat ? `; ${render(caveat)}` : ''}`
@@ -98,11 +101,11 @@ export const repairTool: AssistantTool = defineToolWithConfirmation(
           ]),
           ...result.unchecked,
           ...outcome.remarks,
-          ...outcome.edits,
-          ...(outcome.nextStart
+          ...outcome.manualEdits,
+          ...(outcome.nextStartPrediction
             ? [
                 '',
-                ...(await describeNextStartForAssistant(app, outcome.nextStart, input.topology, {
+                ...(await describeNextStartForAssistant(app, outcome.nextStartPrediction, input.topology, {
                   operation,
                   translate,
                 })),

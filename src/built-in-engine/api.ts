@@ -96,7 +96,7 @@ function containerRoutes({ containers, networks }: EngineServices): ApiRoute[] {
     containerRoute('POST', '/kill', 204, async (container, { query }) => {
       const signal = parseSignal(query.get('signal') || 'SIGKILL');
       container.kill(signal);
-      if (signal === 'SIGKILL') await container.nextExit();
+      if (signal === 'SIGKILL') await container.waitForNextExit();
     }),
     containerRoute('POST', '/pause', 204, (container) => container.pause()),
     containerRoute('POST', '/unpause', 204, (container) => container.unpause()),
@@ -119,10 +119,10 @@ function containerRoutes({ containers, networks }: EngineServices): ApiRoute[] {
       )
         throw unsupportedError('tell when something was logged');
       const tail = query.get('tail') ?? 'all';
-      const { log } = container.outputFiles;
+      const { logFile: log } = container.outputFiles;
       const startOffset = tail === 'all' ? 0 : offsetOfLastLines(log, Number(tail));
       const containerExit =
-        isQueryFlagSet(query, 'follow') && container.record.running ? container.nextExit() : undefined;
+        isQueryFlagSet(query, 'follow') && container.record.running ? container.waitForNextExit() : undefined;
       await sendLog(log, startOffset, hijack().output, containerExit);
     }),
     containerRoute('GET', '/stats', 200, async (container, { query }) => {
@@ -158,25 +158,25 @@ function containerRoutes({ containers, networks }: EngineServices): ApiRoute[] {
 async function waitForContainer(container: EngineContainer, { query, response }: ApiRequest): Promise<void> {
   const { running, exitCode = 0 } = container.record;
   const hasExited = !running && !['next-exit', 'removed'].includes(query.get('condition') ?? '');
-  const exit = hasExited ? Promise.resolve(exitCode) : container.nextExit();
+  const exit = hasExited ? Promise.resolve(exitCode) : container.waitForNextExit();
   // Clients start the container only after they have received the headers of this response.
   response.writeHead(200, { 'Content-Type': 'application/json' }).flushHeaders();
   response.end(JSON.stringify({ StatusCode: await exit }));
 }
 
 async function attachToContainer(container: EngineContainer, { query, hijack }: ApiRequest): Promise<void> {
-  const containerExit = container.nextExit();
-  const startOffset = offsetOfLastLines(container.outputFiles.log, 0);
+  const containerExit = container.waitForNextExit();
+  const startOffset = offsetOfLastLines(container.outputFiles.logFile, 0);
   const { input, output } = hijack();
   const { OpenStdin, StdinOnce } = container.record.config;
   if (isQueryFlagSet(query, 'stdin') && OpenStdin) {
-    input.on('data', (chunk) => container.input?.write(chunk));
+    input.on('data', (chunk) => container.stdin?.write(chunk));
     const onDetach = (): void => {
-      if (StdinOnce) container.input?.end();
+      if (StdinOnce) container.stdin?.end();
     };
     for (const event of ['end', 'close', 'error']) input.on(event, onDetach);
   }
-  await sendLog(container.outputFiles.log, startOffset, output, containerExit);
+  await sendLog(container.outputFiles.logFile, startOffset, output, containerExit);
 }
 
 function execRoutes({ containers, execs }: EngineServices): ApiRoute[] {

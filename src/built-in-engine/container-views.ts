@@ -97,11 +97,14 @@ const endpointMap = (
   networks: readonly NetworkRecord[],
 ) =>
   Object.fromEntries(
-    Object.entries(endpointsByNetwork).map(([name, { address, fixed, aliases }]) => {
+    Object.entries(endpointsByNetwork).map(([name, { address, fixed: staticAddress, aliases }]) => {
       const network = networks.find((one) => one.name === name);
       const gateway = address && network ? gatewayOf(network) : '';
       const assigned = { IPAddress: address ?? '', IPPrefixLen: address ? 16 : 0, Gateway: gateway };
-      const requested = { IPAMConfig: fixed ? { IPv4Address: fixed } : null, Aliases: aliases };
+      const requested = {
+        IPAMConfig: staticAddress ? { IPv4Address: staticAddress } : null,
+        Aliases: aliases,
+      };
       return [name, { NetworkID: network?.id ?? '', ...assigned, ...requested }];
     }),
   );

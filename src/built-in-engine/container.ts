@@ -67,7 +67,7 @@ export class EngineContainer {
   /** Programs started in the container by exec. */
   readonly execProcesses = new Set<ChildProcess>();
   /** Standard input of the first process, if the container was created with it open. */
-  input: Writable | undefined;
+  stdin: Writable | undefined;
   #portServers: Server[] = [];
   #isStarting = false;
   #nextExit = Promise.withResolvers<number>();
@@ -82,12 +82,12 @@ export class EngineContainer {
     return this.record.id;
   }
 
-  get root(): string {
+  get rootFolder(): string {
     return join(this.folder, 'root');
   }
 
   get outputFiles(): ContainerOutputFiles {
-    return { log: join(this.folder, 'log'), exitCode: join(this.folder, 'exit-code') };
+    return { logFile: join(this.folder, 'log'), exitCodeFile: join(this.folder, 'exit-code') };
   }
 
   get state(): 'created' | 'running' | 'paused' | 'exited' {
@@ -96,7 +96,7 @@ export class EngineContainer {
   }
 
   /** Resolves with the exit code the next time the container exits. */
-  nextExit(): Promise<number> {
+  waitForNextExit(): Promise<number> {
     return this.#nextExit.promise;
   }
 
@@ -114,11 +114,11 @@ export class EngineContainer {
       this.services.mountVolumes(this);
       this.updateRecord({ endpoints: this.services.joinNetworks(this) });
       this.#portServers = await publishPorts(this.record.ports, this.address);
-      writeServerAddress(this.root, this.address, this.record.config.Labels);
+      writeServerAddress(this.rootFolder, this.address, this.record.config.Labels);
       const { Entrypoint, Cmd, OpenStdin } = this.record.config;
       const program = this.prepareProgram([...(Entrypoint ?? []), ...(Cmd ?? [])]);
       const { running, input, ended } = await launchContainer(program, this.outputFiles, OpenStdin);
-      this.input = input;
+      this.stdin = input;
       // A program that exits at once closes its input, which may raise an error here.
       input?.on('error', () => {});
       this.updateRecord({ running, paused: false, startedAt: Date.now() });
@@ -159,21 +159,21 @@ export class EngineContainer {
   ): ContainerProgram {
     const { Env, Hostname, WorkingDir } = this.record.config;
     const folder = WorkingDir || '/';
-    const containerUser = resolveContainerUser(this.root, user);
+    const containerUser = resolveContainerUser(this.rootFolder, user);
     const environment = [`HOSTNAME=${Hostname}`, `HOME=${containerUser.home}`, ...Env, ...extraEnv];
-    if (!containerHasProgram(this.root, environment, command[0] ?? '')) {
+    if (!containerHasProgram(this.rootFolder, environment, command[0] ?? '')) {
       const reason = `exec: "${command[0] ?? ''}": executable file not found in $PATH`;
       throw new HttpError(400, `OCI runtime create failed: ${reason}`);
     }
-    mkdirSync(hostPathOf(this.root, folder), { recursive: true });
-    return { root: this.root, folder, user: containerUser, environment, command };
+    mkdirSync(hostPathOf(this.rootFolder, folder), { recursive: true });
+    return { rootFolder: this.rootFolder, workingDir: folder, user: containerUser, environment, command };
   }
 
   /** Sends a signal to the first process. @throws HttpError */
   kill(signal: NodeJS.Signals): void {
-    const { main, keeper } = this.#requireRunning('kill');
+    const { main, keeper: supervisor } = this.#requireRunning('kill');
     // A paused server behind an init process would otherwise run for a moment after that has died.
-    if (this.record.paused && signal === 'SIGKILL') killOthersInSession(keeper.pid, main.pid);
+    if (this.record.paused && signal === 'SIGKILL') killOthersInSession(supervisor.pid, main.pid);
     signalMainProcess(main, signal);
     this.services.emitEvent(this, 'kill', { signal: String(constants.signals[signal]) });
     // A paused process could not exit.
@@ -190,7 +190,7 @@ export class EngineContainer {
    */
   async stop(timeoutSeconds = this.record.config.StopTimeout ?? 10): Promise<void> {
     if (!this.record.running) throw new HttpError(304, 'it does not run');
-    const exit = this.nextExit();
+    const exit = this.waitForNextExit();
     this.kill(this.record.config.StopSignal);
     const forceKill = () => {
       if (this.record.running) this.kill('SIGKILL');
@@ -233,8 +233,8 @@ export class EngineContainer {
 
   /** Each program started in a container has a session of its own, which includes its descendants. */
   #signalAll(signal: NodeJS.Signals): void {
-    const keeperPid = this.record.running?.keeper.pid;
-    for (const pid of [keeperPid, ...[...this.execProcesses].map((child) => child.pid)])
+    const supervisorPid = this.record.running?.keeper.pid;
+    for (const pid of [supervisorPid, ...[...this.execProcesses].map((child) => child.pid)])
       if (pid !== undefined) signalSession(pid, signal);
   }
 
@@ -252,7 +252,7 @@ export class EngineContainer {
   #releaseRuntimeResources(): void {
     for (const server of this.#portServers) server.close();
     this.#portServers = [];
-    this.input = undefined;
+    this.stdin = undefined;
     const endpoints = Object.entries(this.record.endpoints);
     this.updateRecord({
       endpoints: Object.fromEntries(endpoints.map(([name, one]) => [name, { ...one, address: undefined }])),
@@ -266,5 +266,5 @@ export function writeHostsFile(
   names: ReadonlyMap<string, readonly string[]>,
 ): void {
   const lines = [...names].map(([address, hostNames]) => `${address}\t${hostNames.join(' ')}\n`);
-  writeFileSync(hostPathOf(container.root, '/etc/hosts'), `127.0.0.1\tlocalhost\n${lines.join('')}`);
+  writeFileSync(hostPathOf(container.rootFolder, '/etc/hosts'), `127.0.0.1\tlocalhost\n${lines.join('')}`);
 }

@@ -90,7 +90,7 @@ export class ContainerManager implements ContainerServices {
     const container = new EngineContainer(folder, record, this);
     this.#containers.set(id, container);
     container.updateRecord({});
-    writeFileSync(container.outputFiles.log, '', { mode: 0o600 });
+    writeFileSync(container.outputFiles.logFile, '', { mode: 0o600 });
     this.emitEvent(container, 'create');
     return container;
   }
@@ -112,11 +112,11 @@ export class ContainerManager implements ContainerServices {
           `You cannot remove a running container ${id}. Stop the container before removing it`,
         );
       container.kill('SIGKILL');
-      await container.nextExit();
+      await container.waitForNextExit();
     }
     // It may have been removed meanwhile, by AutoRemove or by another client.
     if (!this.#containers.delete(id)) return;
-    this.volumes.moveOutOf(container.root);
+    this.volumes.moveOutOf(container.rootFolder);
     await rm(container.folder, { recursive: true });
     const anonymousMounts = record.mounts.filter(({ name }) => /^[0-9a-f]{64}$/.test(name));
     if (options.volumes)
@@ -165,7 +165,7 @@ export class ContainerManager implements ContainerServices {
     container.updateRecord({ endpoints: otherEndpoints });
   }
 
-  mountVolumes({ root, record }: EngineContainer): void {
+  mountVolumes({ rootFolder: root, record }: EngineContainer): void {
     if (record.running) return;
     for (const { name, target, writable, keepEmpty } of record.mounts) {
       const mountPath = hostPathOf(root, target);
@@ -174,7 +174,7 @@ export class ContainerManager implements ContainerServices {
         continue;
       }
       const containerWithVolume = this.#findContainerWithVolumeContent(name);
-      if (containerWithVolume?.isRunningOrStarting && containerWithVolume.root !== root)
+      if (containerWithVolume?.isRunningOrStarting && containerWithVolume.rootFolder !== root)
         throw unsupportedError(
           `share volume ${name} with ${containerWithVolume.record.name}, which runs and writes to it`,
         );
@@ -199,14 +199,14 @@ export class ContainerManager implements ContainerServices {
         ({ name, target }) => name === mount?.name && target === mount.target,
       )
     )
-      return containerWithVolume.root;
+      return containerWithVolume.rootFolder;
     this.mountVolumes(container);
-    return container.root;
+    return container.rootFolder;
   }
 
   #findContainerWithVolumeContent(volume: string): EngineContainer | undefined {
     const { at: contentPath } = this.volumes.find(volume);
-    return this.list().find(({ root }) => contentPath?.startsWith(`${root}/`));
+    return this.list().find(({ rootFolder: root }) => contentPath?.startsWith(`${root}/`));
   }
 
   joinNetworks({ id, record }: EngineContainer): Record<string, NetworkEndpoint> {

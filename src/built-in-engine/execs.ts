@@ -70,9 +70,9 @@ export class ExecManager {
       attach?.().output.end(options.Tty ? message : toDockerStreamFrame('stdout', message));
       return;
     }
-    const folder = options.WorkingDir || program.folder;
+    const folder = options.WorkingDir || program.workingDir;
     const stdio = attach ? 'pipe' : 'ignore';
-    const child = launchExec({ ...program, folder }, stdio, options.Tty === true);
+    const child = launchExec({ ...program, workingDir: folder }, stdio, options.Tty === true);
     container.execProcesses.add(child);
     Object.assign(exec, { running: true, pid: child.pid ?? 0 });
     const onExit = (exitCode: number): void => {

@@ -29,7 +29,7 @@ export type RouteHandler = (request: ApiRequest) => unknown;
 export interface ApiRoute {
   readonly method: string;
   readonly path: RegExp;
-  readonly status: number;
+  readonly successStatus: number;
   readonly handler: RouteHandler;
 }
 
@@ -41,7 +41,7 @@ export const defineRoute = (
 ): ApiRoute => ({
   method,
   path: new RegExp(`^${path}$`),
-  status,
+  successStatus: status,
   handler,
 });
 
@@ -129,8 +129,8 @@ async function handleRequest(
     const name = route.path.exec(path)?.[1] ?? '';
     const value = await route.handler({ name, query: url.searchParams, body, response, hijack });
     if (isHijacked || response.headersSent) return;
-    if (value === undefined) response.writeHead(route.status).end();
-    else sendJson(response, route.status, value);
+    if (value === undefined) response.writeHead(route.successStatus).end();
+    else sendJson(response, route.successStatus, value);
   } catch (error) {
     const status = error instanceof HttpError ? error.status : 500;
     const message = error instanceof Error ? error.message : String(error);

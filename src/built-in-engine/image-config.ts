@@ -15,7 +15,7 @@ export interface ImageConfig {
 const SUPPORTED_INSTRUCTION_PATTERN = /^(ENV|LABEL|ENTRYPOINT|CMD|USER|WORKDIR|EXPOSE|VOLUME)$/i;
 
 /** The settings that Dockerfile instructions give a new image, as for `docker import --change`. @throws HttpError */
-export function imageConfigFromChanges(changes: readonly string[]): ImageConfig {
+export function imageConfigFromInstructions(changes: readonly string[]): ImageConfig {
   const instructions = changes.map((change) => {
     const [, name = '', value = ''] = /^\s*(\w+)\s+(.*?)\s*$/s.exec(change) ?? [];
     if (!SUPPORTED_INSTRUCTION_PATTERN.test(name)) throw unsupportedError(`change an image by "${change}"`);

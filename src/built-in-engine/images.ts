@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { TAR_OWNER_FLAGS, unpackArchive } from './archives';
 import { notFoundError } from './http-error';
-import { type ImageConfig, imageConfigFromChanges } from './image-config';
+import { type ImageConfig, imageConfigFromInstructions } from './image-config';
 import { mergeLayerIntoRoot } from './layers';
 import { runHostProgram } from './programs';
 import { newDockerId, readRecordFiles, writeRecordFile } from './records';
@@ -58,7 +58,7 @@ export class ImageManager {
   /** Creates an image from an archive of a root folder. @param changes Dockerfile instructions */
   async import(archive: Readable, reference: string, changes: readonly string[]): Promise<ImageRecord> {
     const id = `sha256:${newDockerId()}`;
-    await this.#create(id, imageConfigFromChanges(changes), (root) => unpackArchive(archive, root));
+    await this.#create(id, imageConfigFromInstructions(changes), (root) => unpackArchive(archive, root));
     if (reference) this.tag(id, reference);
     return this.find(id);
   }
@@ -78,7 +78,7 @@ export class ImageManager {
       const broadcastProgress: PullProgressListener = (line) => {
         for (const listener of listeners) listener(line);
       };
-      const done = this.#create(id, { ...imageConfigFromChanges([]), ...config }, async (root) => {
+      const done = this.#create(id, { ...imageConfigFromInstructions([]), ...config }, async (root) => {
         const layerArchive = `${root}.tar`;
         const layerFolder = `${root}.layer`;
         for (const layer of manifest.layers) {

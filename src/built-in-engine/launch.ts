@@ -9,8 +9,8 @@ import type { ContainerUser } from './root-folder';
 
 /** A program to run in a container, and the user it runs as. */
 export interface ContainerProgram {
-  readonly root: string;
-  readonly folder: string;
+  readonly rootFolder: string;
+  readonly workingDir: string;
   readonly user: ContainerUser;
   readonly environment: readonly string[];
   readonly command: readonly string[];
@@ -21,7 +21,12 @@ export interface ContainerProgram {
  * root, proot does this by intercepting system calls; the program then always believes that it runs as the servers'
  * user, whichever user was asked for.
  */
-function chrootCommand({ root, folder, user: { uid, gid }, command }: ContainerProgram): string[] {
+function chrootCommand({
+  rootFolder: root,
+  workingDir: folder,
+  user: { uid, gid },
+  command,
+}: ContainerProgram): string[] {
   if (!hasRootPrivileges) {
     const prootOptions = [
       '-b',
@@ -94,7 +99,7 @@ export function launchExec(
  * that the code is known even if no engine was running at the time. The shell's own messages about killed programs are
  * kept out of the log.
  */
-const KEEPER_SCRIPT = `exec 5>&2 2>/dev/null
+const SUPERVISOR_SCRIPT = `exec 5>&2 2>/dev/null
 (exec /bin/sh -c 'echo $$ >&3; exec "$@" 3>&- 4>&-' sh "$@" 2>&5 5>&-)
 echo $? >&4`;
 
@@ -106,8 +111,8 @@ export interface ContainerProcesses {
 
 /** Files that a container's processes write outside its root folder. */
 export interface ContainerOutputFiles {
-  readonly log: string;
-  readonly exitCode: string;
+  readonly logFile: string;
+  readonly exitCodeFile: string;
 }
 
 /** Starts a container's first program, which keeps running if the engine dies. */
@@ -116,11 +121,11 @@ export async function launchContainer(
   outputFiles: ContainerOutputFiles,
   opensStdin: boolean,
 ): Promise<{ running: ContainerProcesses; input: Writable | undefined; ended: Promise<number> }> {
-  const logFd = openSync(outputFiles.log, 'a');
-  const exitCodeFd = openSync(outputFiles.exitCode, 'w', 0o600);
+  const logFd = openSync(outputFiles.logFile, 'a');
+  const exitCodeFd = openSync(outputFiles.exitCodeFile, 'w', 0o600);
   const command = chrootCommand({
     ...program,
-    command: ['/bin/sh', '-c', KEEPER_SCRIPT, 'sh', ...program.command],
+    command: ['/bin/sh', '-c', SUPERVISOR_SCRIPT, 'sh', ...program.command],
   });
   const child = spawnDetached(program, command, [
     opensStdin ? 'pipe' : 'ignore',
@@ -130,14 +135,14 @@ export async function launchContainer(
     exitCodeFd,
   ]);
   for (const file of [logFd, exitCodeFd]) closeSync(file);
-  const keeperExit = once(child, 'exit');
+  const supervisorExit = once(child, 'exit');
   const pidPipe = child.stdio[3] as Readable;
-  const [mainPid] = await Promise.race([once(pidPipe, 'data'), keeperExit.then(() => [])]);
+  const [mainPid] = await Promise.race([once(pidPipe, 'data'), supervisorExit.then(() => [])]);
   pidPipe.destroy();
   const processes = { main: identifyProcess(Number(mainPid)), keeper: identifyProcess(child.pid ?? 0) };
   // Under proot, the keeper exits only after everything it started has.
-  const ended = (hasRootPrivileges ? keeperExit : waitForMainProcessExit(processes, outputFiles)).then(() =>
-    killRestAndReadExitCode(processes, outputFiles),
+  const ended = (hasRootPrivileges ? supervisorExit : waitForMainProcessExit(processes, outputFiles)).then(
+    () => killRestAndReadExitCode(processes, outputFiles),
   );
   return { running: processes, input: child.stdin ?? undefined, ended };
 }
@@ -154,18 +159,21 @@ export async function waitForAdoptedContainer(
 }
 
 async function waitForMainProcessExit(
-  { keeper }: ContainerProcesses,
-  { exitCode }: ContainerOutputFiles,
+  { keeper: supervisor }: ContainerProcesses,
+  { exitCodeFile: exitCode }: ContainerOutputFiles,
 ): Promise<void> {
-  while (isProcessAlive(keeper) && statSync(exitCode).size === 0) await sleep(100);
+  while (isProcessAlive(supervisor) && statSync(exitCode).size === 0) await sleep(100);
 }
 
 /** As in Docker, a container ends with its first process: the others are killed. */
-function killRestAndReadExitCode({ keeper }: ContainerProcesses, outputFiles: ContainerOutputFiles): number {
-  signalSession(keeper.pid, 'SIGKILL');
+function killRestAndReadExitCode(
+  { keeper: supervisor }: ContainerProcesses,
+  outputFiles: ContainerOutputFiles,
+): number {
+  signalSession(supervisor.pid, 'SIGKILL');
   return readExitCode(outputFiles);
 }
 
 /** The first process's exit code. If the keeper could not write it down, it was killed, and so was the process: 137. */
-const readExitCode = ({ exitCode }: ContainerOutputFiles): number =>
+const readExitCode = ({ exitCodeFile: exitCode }: ContainerOutputFiles): number =>
   Number(readFileSync(exitCode, 'utf8') || 137);

@@ -11,7 +11,7 @@ export interface ProcessIdentity {
 interface ProcessStatus {
   readonly pid: number;
   readonly parentPid: number;
-  readonly session: number;
+  readonly sessionId: number;
   /** Device number of its terminal. */
   readonly terminalDevice: number;
   /** Processor time in clock ticks, which are 10 ms on Linux. */
@@ -37,7 +37,7 @@ function readProcessStatus(pid: number): ProcessStatus | undefined {
     return {
       pid,
       parentPid: Number(parent),
-      session: Number(session),
+      sessionId: Number(session),
       terminalDevice: Number(terminal),
       cpuTicks: ticks,
       started,
@@ -95,7 +95,7 @@ function sendSignal(pid: number, signal: NodeJS.Signals): void {
  * not reuse the number of a session while it has members.
  */
 const sessionProcesses = (session: number): ProcessStatus[] =>
-  listProcesses().filter((status) => status.session === session);
+  listProcesses().filter((status) => status.sessionId === session);
 
 const listProcesses = (): ProcessStatus[] =>
   readdirSync('/proc')

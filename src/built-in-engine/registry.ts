@@ -15,17 +15,17 @@ export type PullProgressListener = (line: {
   readonly progressDetail?: { readonly current: number; readonly total: number };
 }) => void;
 
-interface Descriptor {
+interface OciDescriptor {
   readonly digest: string;
   readonly size: number;
   readonly platform?: { readonly os: string; readonly architecture: string };
 }
 
 /** The manifest of an image, or an index of manifests for several platforms. */
-interface Manifest {
-  readonly config: Descriptor;
-  readonly layers: readonly Descriptor[];
-  readonly manifests?: readonly Descriptor[];
+interface OciManifest {
+  readonly config: OciDescriptor;
+  readonly layers: readonly OciDescriptor[];
+  readonly manifests?: readonly OciDescriptor[];
 }
 
 export const HOST_ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
@@ -68,17 +68,17 @@ export class RemoteImage {
    * @returns the manifest for this machine's platform, and the image's settings
    * @throws HttpError, also if a digest does not match
    */
-  async fetchManifest(): Promise<{ manifest: Manifest; config: Partial<ImageConfig> }> {
+  async fetchManifest(): Promise<{ manifest: OciManifest; config: Partial<ImageConfig> }> {
     const rootManifest = this.#digest
-      ? await this.#readVerifiedJson<Manifest>('manifests', this.#digest)
-      : ((await json(await this.#get(`manifests/${this.#tag}`))) as Manifest);
+      ? await this.#readVerifiedJson<OciManifest>('manifests', this.#digest)
+      : ((await json(await this.#get(`manifests/${this.#tag}`))) as OciManifest);
     const platformEntry = rootManifest.manifests?.find(
       ({ platform }) => platform?.os === 'linux' && platform.architecture === HOST_ARCHITECTURE,
     );
     if (rootManifest.manifests && !platformEntry)
       throw notFoundError(`no matching manifest for linux/${HOST_ARCHITECTURE} in the manifest list entries`);
     const manifest = platformEntry
-      ? await this.#readVerifiedJson<Manifest>('manifests', platformEntry.digest)
+      ? await this.#readVerifiedJson<OciManifest>('manifests', platformEntry.digest)
       : rootManifest;
     const { digest } = manifest.config;
     const { config } = await this.#readVerifiedJson<{ config?: Partial<ImageConfig> }>('blobs', digest);
@@ -87,7 +87,7 @@ export class RemoteImage {
 
   /** Downloads a layer to a file. @throws HttpError, also if its digest does not match */
   async downloadLayer(
-    { digest, size }: Descriptor,
+    { digest, size }: OciDescriptor,
     file: string,
     onProgress: PullProgressListener,
   ): Promise<void> {

@@ -1,41 +1,41 @@
 /**
- * The test library, as far as it runs in the test's process. Each topology is run by a process of its own, the keeper,
+ * The test library, as far as it runs in the test's process. Each topology is run by a process of its own, the worker,
  * which can remove it after the test has ended in any way, and which fake timers and HTTP mocks do not reach.
  */
 import { resolve } from 'node:path';
-import { TopologyKeeperProcess } from './library/keeper-process';
 import { cloneForIpc } from './library/messages';
+import { TopologyWorkerProcess } from './library/worker-process';
 import type { startTopology as StartTopology, TestTopology } from './library-types';
 
 export const startTopology: typeof StartTopology = async (options = {}) => {
   const { signal, onStep, ...topologyOptions } = options;
-  // A getter may throw, and a keeper that was never called would not end.
+  // A getter may throw, and a worker that was never called would not end.
   const clonedOptions = cloneForIpc(topologyOptions);
-  const keeper = new TopologyKeeperProcess(onStep);
-  const cancel = (): void => keeper.cancelCreation();
-  const creation = keeper.call<TestTopology>('create', clonedOptions);
+  const worker = new TopologyWorkerProcess(onStep);
+  const cancel = (): void => worker.cancelCreation();
+  const creation = worker.call<TestTopology>('create', clonedOptions);
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel);
   try {
-    return withKeeperMethods(await creation, keeper);
+    return withWorkerMethods(await creation, worker);
   } catch (error) {
-    await keeper.closed();
+    await worker.closed();
     throw error;
   } finally {
     signal?.removeEventListener('abort', cancel);
   }
 };
 
-function withKeeperMethods(properties: TestTopology, keeper: TopologyKeeperProcess): TestTopology {
+function withWorkerMethods(properties: TestTopology, worker: TopologyWorkerProcess): TestTopology {
   let removal: Promise<void> | undefined;
   const remove = (): Promise<void> => {
-    removal ??= keeper.call<void>('remove').finally(() => keeper.closed());
+    removal ??= worker.call<void>('remove').finally(() => worker.closed());
     return removal;
   };
   const remoteMethod =
     (name: string) =>
     <T>(...args: readonly unknown[]): Promise<T> =>
-      removal ? Promise.reject(new Error(`${properties.name} has been removed`)) : keeper.call(name, ...args);
+      removal ? Promise.reject(new Error(`${properties.name} has been removed`)) : worker.call(name, ...args);
   return {
     ...properties,
     status: remoteMethod('status'),

@@ -3,7 +3,7 @@ import { version } from '../../package.json';
 import { BUILT_IN_ENGINE_SETTING, SWARM_PREFIX } from '../core/docker/endpoint';
 import { explainParserError } from './core/arguments/parser-errors';
 import { formatRootHelp, HELP_CONFIGURATION } from './core/help';
-import { parseDuration, parseRegistryPrefixOption, withSubcommands } from './core/options';
+import { commandAndDescendants, parseDurationMs, parseRegistryPrefixOption } from './core/options';
 
 type LazyCommandModule = readonly [
   commands: string,
@@ -58,7 +58,7 @@ export async function createCliProgram(args: readonly string[] = []): Promise<Co
     (needsAll ? LAZY_COMMAND_MODULES : mentionedModules).map(([, load]) => load()),
   );
   for (const { addCommands } of commandModules) addCommands(program);
-  for (const command of withSubcommands(program))
+  for (const command of commandAndDescendants(program))
     command.configureOutput({ outputError: (message, write) => write(explainParserError(message, command)) });
   // This comes last, because commands inherit the configuration when they are added.
   return program.configureHelp({ ...HELP_CONFIGURATION, formatHelp: formatRootHelp });
@@ -95,6 +95,6 @@ const createRootCommand = (): Command =>
     .option('--complete', 'confirm that a topology that was created elsewhere has no other nodes')
     .option('--json', 'print results as JSON')
     .option('--verbose', 'print every step and the log to standard error')
-    .option('--timeout <duration>', 'give up after this time, such as 90s or 10m', parseDuration)
+    .option('--timeout <duration>', 'give up after this time, such as 90s or 10m', parseDurationMs)
     .configureHelp(HELP_CONFIGURATION)
     .exitOverride();

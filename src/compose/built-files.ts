@@ -17,7 +17,7 @@ function dockerfileCopiesOf(
   machine: ComposeFileSystem,
 ): { from: string; to: string; isIntoFolder: boolean }[] {
   const { build } = service;
-  return (build ? declaredImageOf(service, machine).steps : []).flatMap((step) =>
+  return (build ? declaredImageOf(service, machine).dockerfileSteps : []).flatMap((step) =>
     step.kind === 'copy'
       ? (step.from ?? []).map((one) => ({ ...step, from: machine.resolve(build?.context ?? '', `./${one}`) }))
       : [],
@@ -42,7 +42,7 @@ function pathInImage(service: ComposeService, file: string, machine: ComposeFile
 
 /** The volume in which a server's present container has its configuration file. */
 export function configFileVolume({ start, node }: ComposeMember): ContainerMount | undefined {
-  const path = start.kind === 'server' ? start.file?.path : undefined;
+  const path = start.kind === 'server' ? start.configFile?.path : undefined;
   const mount = path ? presentMountAt(path, node?.evidence?.container?.mounts ?? []) : undefined;
   return mount?.type === 'volume' ? mount : undefined;
 }
@@ -60,7 +60,7 @@ export function describeStepsAfterEdit(
   const isBuiltIntoImage = isInContainer
     ? file.startsWith('container:image_') && service.build !== undefined
     : pathInImage(service, file, machine) !== undefined;
-  const path = start.kind === 'server' ? start.file?.path : undefined;
+  const path = start.kind === 'server' ? start.configFile?.path : undefined;
   const volume = isBuiltIntoImage || isInContainer ? configFileVolume(member) : undefined;
   return [
     ...(isBuiltIntoImage
@@ -83,11 +83,11 @@ function sourceFilesOf({ service, start }: ComposeMember, machine: ComposeFileSy
  * Says which files of the nodes are newer than their images. A checkout also makes a file newer, so the content decides
  * where the container still has it as the image does.
  */
-export function describePendingBuilds({ members, machine }: ComposeSetup): Text[] {
+export function describePendingBuilds({ members, fileSystem: machine }: ComposeSetup): Text[] {
   const pendingBuilds = members.flatMap((member) => {
     const { service, container, node } = member;
-    if (!node || !service.build || container?.builtAt === undefined) return [];
-    const { id, builtAt } = container;
+    if (!node || !service.build || container?.imageBuiltAt === undefined) return [];
+    const { id, imageBuiltAt: builtAt } = container;
     const isChangedSinceBuild = (file: string): boolean => {
       const path = pathInImage(service, file, machine);
       if (path === undefined || machine.modifiedAt(file) <= builtAt) return false;

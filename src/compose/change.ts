@@ -8,7 +8,7 @@ import type { ComposeMember } from './setup';
 export interface ComposeSecret {
   readonly value: string;
   /** How the files can spell the password, such as `${REDIS_PASSWORD}`, the best form first. */
-  readonly forms: readonly string[];
+  readonly spellings: readonly string[];
   /** The variable that holds it. */
   readonly variable: string | undefined;
 }
@@ -22,11 +22,11 @@ export const revealSettingValue = (value: ComposeSettingValue): string =>
 export type ServiceChange = {
   readonly service: ComposeService;
   /** Set if the change is only described and not patched. It says what else the user has to do. */
-  readonly isForUser?: Text | undefined;
+  readonly manualInstruction?: Text | undefined;
   /**
    * Set if the change makes the service run a command that its owner has written, which may change any of its settings.
    */
-  readonly replacesStart?: true;
+  readonly replacesStartCommand?: true;
 } & (
   | /** Without values, the setting is removed. */
   {
@@ -37,22 +37,22 @@ export type ServiceChange = {
        * The present first value, if it is a host name that no service can resolve. All uses of that name may then
        * change with it.
        */
-      readonly deadHost?: string | undefined;
+      readonly unresolvableHost?: string | undefined;
     }
   | { readonly kind: 'variable'; readonly name: string; readonly value: ComposeSettingValue | undefined }
-  /** A key of the service or, if `isTop`, of its project. */
+  /** A key of the service or, if `isTopLevel`, of its project. */
   | {
       readonly kind: 'key';
       readonly path: readonly string[];
       readonly value: PlainYaml;
-      readonly isTop?: true;
+      readonly isTopLevel?: true;
     }
   /** Adds an item to its volumes, networks or ports. */
   | { readonly kind: 'item'; readonly key: string; readonly value: string }
   /** Publishes a port on 127.0.0.1 only. */
   | { readonly kind: 'localPort'; readonly port: ServicePort }
   /** Adds a word to `redis-cli --cluster create`, or replaces one. */
-  | { readonly kind: 'argument'; readonly value: string; readonly replaces?: string }
+  | { readonly kind: 'argument'; readonly value: string; readonly replacedArgument?: string }
   /**
    * Gives the service the image `value`, by replacing a part of the present name with `text`. The rest keeps its
    * variables.
@@ -61,7 +61,7 @@ export type ServiceChange = {
   /** Lets a sentinel run on a copy of its file. */
   | { readonly kind: 'copyFile' }
   /** Replaces text. The change is kept only if its problem is gone afterwards. */
-  | { readonly kind: 'rewrite'; readonly span: SourceSpan; readonly text: string; readonly said: Text }
+  | { readonly kind: 'rewrite'; readonly span: SourceSpan; readonly text: string; readonly description: Text }
 );
 
 export type ServiceSettingChange = Extract<ServiceChange, { kind: 'setting' }>;
@@ -88,6 +88,6 @@ export const createRewriteChange = (
   service,
   span,
   text,
-  said: description,
-  replacesStart: true,
+  description,
+  replacesStartCommand: true,
 });

@@ -5,10 +5,10 @@ import { editableSpansOf, toUntracedWord } from '../core/startup/traced';
 import type { ComposeProblem } from './problem';
 import type { ComposeService } from './read/model';
 import {
-  type ComposeServerStart,
+  type ComposeServerStartup,
   effectiveSetting,
-  readComposeServiceStart,
-  type ServiceStart,
+  readComposeServiceStartup,
+  type ServiceStartup,
 } from './read/service-start';
 import {
   type ComposeMember,
@@ -26,10 +26,10 @@ export type UnappliedEdit =
 /** Reads the start command with which a member's container was created. */
 function readStartAtCreation(
   { service, container, node }: ComposeMember,
-  { machine }: ComposeSetup,
-): ServiceStart | undefined {
+  { fileSystem: machine }: ComposeSetup,
+): ServiceStartup | undefined {
   if (!container) return undefined;
-  const { entrypoint, cmd, env } = container.created;
+  const { entrypoint, cmd, env } = container.createdWith;
   const createdService: ComposeService = {
     ...service,
     entrypoint: entrypoint.map(toUntracedWord),
@@ -37,17 +37,17 @@ function readStartAtCreation(
     environment: new Map(env.map(parseEnvAssignment)),
   };
   const containerFacts = {
-    image: container.image,
+    imageDefaults: container.imageDefaults,
     containerId: container.id,
     masterName: node && monitoredMasterNames(node)[0],
   };
-  return readComposeServiceStart(createdService, containerFacts, machine);
+  return readComposeServiceStartup(createdService, containerFacts, machine);
 }
 
 /** Whether a member's container was created from the definition that it has now, and has read its files as they are now. */
 export function isMemberUnchangedSinceStart(member: ServerMember, setup: ComposeSetup): boolean {
   const originalStart = readStartAtCreation(member, setup);
-  const fingerprintOf = ({ directives, file }: ComposeServerStart): string =>
+  const fingerprintOf = ({ directives, configFile: file }: ComposeServerStartup): string =>
     JSON.stringify([file?.path, directives.map(({ words }) => words.map(({ value }) => value))]);
   if (originalStart?.kind !== 'server' || fingerprintOf(originalStart) !== fingerprintOf(member.start))
     return false;
@@ -57,7 +57,7 @@ export function isMemberUnchangedSinceStart(member: ServerMember, setup: Compose
       .flatMap(({ words }) => words.flatMap(({ chars }) => chars[0]?.spans ?? []))
       .map(({ file }) => file),
   );
-  return [...files].every((file) => setup.machine.modifiedAt(file) <= (member.container?.startedAt ?? 0));
+  return [...files].every((file) => setup.fileSystem.modifiedAt(file) <= (member.container?.startedAt ?? 0));
 }
 
 /** How the settings that a problem is about differ from those with which their containers were started. */
@@ -72,7 +72,8 @@ export function findUnappliedEdit(problem: ComposeProblem, setup: ComposeSetup):
       originalStart?.kind === 'server' &&
       effectiveSetting(originalStart, name)?.text !== writtenSetting?.text
     ) {
-      const variable = chars.find(({ unset }) => unset)?.unset ?? findUnsetVariable(member);
+      const variable =
+        chars.find(({ unsetVariableName: unset }) => unset)?.unsetVariableName ?? findUnsetVariable(member);
       const file = (
         writtenSetting?.values.flatMap((word) => editableSpansOf(word.chars)).at(-1) ?? service.span
       ).file;
@@ -81,12 +82,12 @@ export function findUnappliedEdit(problem: ComposeProblem, setup: ComposeSetup):
     const { origin } = writtenSetting ?? member.start.directives[0] ?? {};
     const { file, scalar } = (origin?.kind === 'line' && origin.chars[0]?.spans[0]) || {};
     // A file that the server has rewritten itself, as with CONFIG REWRITE, is no edit by the user.
-    const isRewrittenByServer = member.start.file?.keepsSavedState && !problem.isRuntimeDifference;
+    const isRewrittenByServer = member.start.configFile?.keepsSavedState && !problem.isRuntimeDifference;
     if (
       file &&
       !scalar &&
       !isRewrittenByServer &&
-      setup.machine.modifiedAt(file) > (member.container?.startedAt ?? Number.POSITIVE_INFINITY)
+      setup.fileSystem.modifiedAt(file) > (member.container?.startedAt ?? Number.POSITIVE_INFINITY)
     )
       return { kind: 'edited', file };
   }
@@ -98,4 +99,4 @@ const findUnsetVariable = ({ service }: ComposeMember): string | undefined =>
   [
     ...(service.command ?? []).flatMap(({ chars }) => chars),
     ...[...service.environment.values()].flat(),
-  ].find(({ char, unset }) => char === '' && unset)?.unset;
+  ].find(({ char, unsetVariableName: unset }) => char === '' && unset)?.unsetVariableName;

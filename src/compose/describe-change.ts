@@ -16,11 +16,11 @@ import {
   type ServiceSettingChange,
 } from './change';
 import { expandChangeForImage } from './edit/apply-changes';
-import { sentinelCopyPath } from './edit/edit-candidates';
+import { sentinelConfigCopyPath } from './edit/edit-candidates';
 import { imageVariableOverridesFor } from './edit/image-variables';
 import { nestAtPath, toFlowYaml } from './edit/yaml-edit';
 import type { ComposeService } from './read/model';
-import { type ComposeServerStart, effectiveSetting } from './read/service-start';
+import { type ComposeServerStartup, effectiveSetting } from './read/service-start';
 import type { PlainYaml } from './read/yaml-tree';
 import {
   type ComposeMember,
@@ -46,11 +46,11 @@ const maskLiteralPasswords = (value: PlainYaml): PlainYaml =>
     ),
   );
 
-const lastFileLineSpan = ({ directives }: ComposeServerStart): SourceSpan | undefined =>
+const lastFileLineSpan = ({ directives }: ComposeServerStartup): SourceSpan | undefined =>
   directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.spanWithQuotes;
 
 /** Where a setting is written, or would be added. */
-const spanForSetting = (start: ComposeServerStart, name: string): SourceSpan | undefined =>
+const spanForSetting = (start: ComposeServerStartup, name: string): SourceSpan | undefined =>
   effectiveSetting(start, name)?.span ?? lastFileLineSpan(start) ?? start.command?.at(-1)?.spanWithQuotes;
 
 const startWordsOf = ({ start }: ComposeMember): TracedWord[] =>
@@ -94,7 +94,7 @@ function isSpanShared(
 }
 
 /** A setting before and after a change, as a line of a file (`port 6380`) or as an argument (`--port 6380`). */
-function formatSettingBeforeAndAfter(change: ServiceSettingChange, server: ComposeServerStart | undefined) {
+function formatSettingBeforeAndAfter(change: ServiceSettingChange, server: ComposeServerStartup | undefined) {
   const oldSetting = server && effectiveSetting(server, change.name);
   const prefix = (oldSetting ? oldSetting.origin.kind === 'line' : server && lastFileLineSpan(server))
     ? ''
@@ -112,7 +112,7 @@ function formatSettingBeforeAndAfter(change: ServiceSettingChange, server: Compo
 /** The one value that changes, if a variable in another file than the setting's defines it. */
 function findValueInOtherFile(
   { name, values = [] }: ServiceSettingChange,
-  server: ComposeServerStart,
+  server: ComposeServerStartup,
   settingSpan: SourceSpan | undefined,
 ): { span: SourceSpan; before: string; after: string } | undefined {
   const oldValues = effectiveSetting(server, name)?.values ?? [];
@@ -159,7 +159,7 @@ export function describeServiceChange(
   switch (change.kind) {
     case 'setting': {
       const server = start?.kind === 'server' ? start : undefined;
-      const variables = member ? imageVariableOverridesFor(member, change, setup.machine) : [];
+      const variables = member ? imageVariableOverridesFor(member, change, setup.fileSystem) : [];
       if (variables.length > 0)
         return describeAddition(
           `environment: [${variables.map(([name, value]) => `${name}=${formatValue(value)}`).join(', ')}]`,
@@ -194,7 +194,7 @@ export function describeServiceChange(
       );
     }
     case 'key': {
-      const { path, isTop } = change;
+      const { path, isTopLevel: isTop } = change;
       if (isTop && path[0] === 'services')
         return text(
           'in {0}, add a service {1} that runs “redis-cli --cluster create”',
@@ -221,35 +221,36 @@ export function describeServiceChange(
     case 'argument':
       return describeEdit(
         start?.kind === 'creator' ? start.launch.words[0]?.spanWithQuotes : undefined,
-        change.replaces,
+        change.replacedArgument,
         change.value,
       );
     case 'image':
       return describeEdit(editableSpansOf(change.chars).at(-1), change.service.image, change.value);
     case 'rewrite':
-      return text('in {0}, {1}', locationOf(change.span), change.said);
+      return text('in {0}, {1}', locationOf(change.span), change.description);
     case 'copyFile':
       return text(
         'in {0}, copy the file to {1} at the start, and run the sentinel with that copy',
         locationOf(undefined),
-        sentinelCopyPath(change.service),
+        sentinelConfigCopyPath(change.service),
       );
   }
 }
 
 /** Names the change of a fix that matters most. An address and its subnet only serve the setting that uses them. */
 export function describeFixTitle(changes: readonly ServiceChange[], setup: ComposeSetup): Text {
-  const isFixedAddress = (one: ServiceChange) => one.kind === 'key' && one.path.at(-1) === 'ipv4_address';
-  const mainChange = changes.find((one) => one.kind !== 'key') ?? changes.find(isFixedAddress) ?? changes[0];
+  const isStaticAddress = (one: ServiceChange) => one.kind === 'key' && one.path.at(-1) === 'ipv4_address';
+  const mainChange = changes.find((one) => one.kind !== 'key') ?? changes.find(isStaticAddress) ?? changes[0];
   const steps = mainChange ? expandChangeForImage(mainChange, setup) : [];
   const step =
     steps.find((one) => one.kind === 'variable' && /_HOST$/.test(one.name)) ?? steps[0] ?? mainChange;
   if (!step) return text('Fix this problem');
-  const servicesWithFixedAddress = groupBy(changes.filter(isFixedAddress), ({ service }) => service.name).map(
-    ([one]) => one.service.name,
-  );
-  return servicesWithFixedAddress.length > 0 && !isFixedAddress(step)
-    ? text('{0}, and give {1} a fixed address', changeTitleOf(step), servicesWithFixedAddress.join(', '))
+  const servicesWithStaticAddress = groupBy(
+    changes.filter(isStaticAddress),
+    ({ service }) => service.name,
+  ).map(([one]) => one.service.name);
+  return servicesWithStaticAddress.length > 0 && !isStaticAddress(step)
+    ? text('{0}, and give {1} a fixed address', changeTitleOf(step), servicesWithStaticAddress.join(', '))
     : changeTitleOf(step);
 }
 
@@ -265,21 +266,21 @@ function changeTitleOf(change: ServiceChange): Text {
         : text('Set “{0}”', `${change.name}=${formatValue(change.value)}`);
     case 'key':
       if (change.path[0] === 'services') return text('Add the service {0}', change.path[1] ?? '');
-      if (change.replacesStart) return text('Replace the command of {0}', change.service.name);
+      if (change.replacesStartCommand) return text('Replace the command of {0}', change.service.name);
       return text('Set “{0}”', `${change.path.join('.')}: ${toFlowYaml(change.value)}`);
     case 'item':
       return text('Add “{0}” to {1}', change.value, change.key);
     case 'localPort':
       return text('Publish port {0} on 127.0.0.1 only', change.port.target);
     case 'argument':
-      return change.replaces
-        ? text('Change “{0}” to “{1}”', change.replaces, change.value)
+      return change.replacedArgument
+        ? text('Change “{0}” to “{1}”', change.replacedArgument, change.value)
         : text('Add “{0}”', change.value);
     case 'image':
       return text('Change “{0}” to “{1}”', change.service.image, change.value);
     case 'copyFile':
       return text('Run the sentinel on a copy of its file');
     case 'rewrite':
-      return text('Fix {0}: {1}', change.service.name, change.said);
+      return text('Fix {0}: {1}', change.service.name, change.description);
   }
 }

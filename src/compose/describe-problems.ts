@@ -28,7 +28,7 @@ export function describeManualFix(
 ): Text[] {
   const changes = similarProblems.flatMap((one) => one.changes);
   const caveat =
-    changes.find(({ isForUser }) => isForUser)?.isForUser ??
+    changes.find(({ manualInstruction: isForUser }) => isForUser)?.manualInstruction ??
     (harm && text('This is not patched, because then {0}.', harm));
   return [
     describeServiceChanges(changes, setup),
@@ -43,7 +43,7 @@ export function describeServiceChanges(changes: readonly ServiceChange[], setup:
     const files = new Set<string>();
     const edit = describeServiceChange(change, steps, setup, (file) => {
       files.add(file);
-      return setup.machine.displayNameOf(file);
+      return setup.fileSystem.displayNameOf(file);
     });
     return { change, edit, files };
   });
@@ -51,13 +51,13 @@ export function describeServiceChanges(changes: readonly ServiceChange[], setup:
     const member = findMemberOfService(setup, change.service);
     return [...files]
       .filter((file) => file !== change.service.span.file)
-      .flatMap((file) => (member ? describeStepsAfterEdit(file, member, setup.machine) : []))
+      .flatMap((file) => (member ? describeStepsAfterEdit(file, member, setup.fileSystem) : []))
       .map((edit) => ({ change, edit }));
   });
   const describedEdits = [...edits, ...followUps];
   return groupBy(describedEdits, ({ edit }) => render(edit)).map((group) => {
     const names = group.map(({ change }) =>
-      'isTop' in change ? change.service.project : change.service.name,
+      'isTopLevel' in change ? change.service.projectName : change.service.name,
     );
     return text('{0}: {1}', [...new Set(names)].join(', '), group[0].edit);
   });
@@ -66,15 +66,15 @@ export function describeServiceChanges(changes: readonly ServiceChange[], setup:
 export function buildComposePatch(
   original: ComposeSetup,
   draft: PatchDraft,
-): Omit<ComposePatch, 'result' | 'dataRetention'> | undefined {
-  const { machine, contentOf } = original;
-  const files = [...draft.files]
+): Omit<ComposePatch, 'nextStartAfterPatch' | 'dataRetention'> | undefined {
+  const { fileSystem: machine, contentOf } = original;
+  const files = [...draft.changedFiles]
     .map(([path, after]) => ({ path, name: machine.displayNameOf(path), before: contentOf(path), after }))
     .filter(({ before, after }) => before !== after);
   if (files.length === 0) return undefined;
   return {
     folder: original.projects[0]?.folder ?? '',
-    files,
+    patchedFiles: files,
     diff: files.flatMap((file) => maskedDiff(file, [original, draft.setup])).join('\n'),
   };
 }

@@ -21,10 +21,10 @@ export function describeNextStartCaveat(nextStart: NextStartPrediction | undefin
     : text('the next start would have problems');
 }
 
-export const formatProblemLocations = ({ places }: NextStartProblem): string =>
+export const formatProblemLocations = ({ filePositions: places }: NextStartProblem): string =>
   places.map(({ name, line }) => `${name}:${line}`).join(', ');
 
-export const patchedFileNames = ({ files }: ComposePatch): string => joinNames(files);
+export const patchedFileNames = ({ patchedFiles: files }: ComposePatch): string => joinNames(files);
 
 export const UNCHECKED_WITHOUT_COMPOSE_MESSAGE: Text = text(
   'whether Compose reads the files the same way (it is not installed)',
@@ -51,8 +51,8 @@ export function describeUncheckedInNextStart({
 /** Why nothing is known about the next start, or why files are left alone. */
 export const describeNextStartObstacle = ({
   obstacle,
-  isRead,
-}: Pick<NextStartPrediction, 'obstacle' | 'isRead'>): Text | undefined =>
+  wereFilesRead: isRead,
+}: Pick<NextStartPrediction, 'obstacle' | 'wereFilesRead'>): Text | undefined =>
   obstacle &&
   (isRead
     ? text('{0}, so it is left as it is.', obstacle)
@@ -69,8 +69,8 @@ export function describeStepsAfterPatch(
   patch: ComposePatch,
   commandPlacement: 'inline' | 'below' = 'inline',
 ): Text {
-  const steps = patch.review?.steps ?? [];
-  const wouldStillLoseData = patch.result.problems.some(({ losesData }) => losesData);
+  const steps = patch.review?.rolloutSteps ?? [];
+  const wouldStillLoseData = patch.nextStartAfterPatch.problems.some(({ losesData }) => losesData);
   const sentences = [
     describePatchCaveat(patch) ?? [],
     steps.length > 0 && wouldStillLoseData
@@ -83,7 +83,7 @@ export function describeStepsAfterPatch(
     ({ emptiedServices, nodesAtRiskOfDataLoss }) => emptiedServices.length + nodesAtRiskOfDataLoss.length > 0,
   );
   const backupPromise = deletesData ? [BACKUP_BEFORE_PATCH_MESSAGE] : [];
-  return joinTexts([effect, ...(patch.backups ?? backupPromise)], ' ') ?? effect;
+  return joinTexts([effect, ...(patch.backupRemarks ?? backupPromise)], ' ') ?? effect;
 }
 
 function describeRolloutStep(

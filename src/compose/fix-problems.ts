@@ -9,7 +9,7 @@ import { type ComposeSetup, type ComposeSources, serviceNameOf } from './setup';
 
 export interface ComposeFixResult {
   readonly draft: PatchDraft;
-  readonly check: StartCheckResult;
+  readonly checkResult: StartCheckResult;
   /** The problems that were fixed, including those that only an earlier change has brought to light. */
   readonly fixedProblems: readonly ComposeProblem[];
   /** By problem key: the harm that the problem's changes would have done, which is why they were not made. */
@@ -30,7 +30,7 @@ const countOccurrences = (problem: ComposeProblem, { problems }: StartCheckResul
   problems.filter((one) => composeProblemKey(one) === composeProblemKey(problem)).length;
 
 export const canBePatched = ({ changes }: ComposeProblem): boolean =>
-  changes.length > 0 && !changes.some(({ isForUser }) => isForUser);
+  changes.length > 0 && !changes.some(({ manualInstruction: isForUser }) => isForUser);
 
 export interface ComposeFixOptions {
   readonly checkSetup: (setup: ComposeSetup) => StartCheckResult;
@@ -51,7 +51,7 @@ export function fixComposeProblems(
   { checkSetup, mayFix, findRejectionReason, fixesInBatches, stopsAtFirstFix }: ComposeFixOptions,
 ): ComposeFixResult {
   const editor = new PatchDraftEditor(sources);
-  let draft: PatchDraft = { setup, files: new Map() };
+  let draft: PatchDraft = { setup, changedFiles: new Map() };
   let check = initialCheck;
   const fixedProblems: ComposeProblem[] = [];
   const harms = new Map<string, Text>();
@@ -114,7 +114,7 @@ export function fixComposeProblems(
     const checkAfterChange = withoutDifferencesCausedByPatch(checkSetup(changedDraft.setup), initialCheck);
 
     if (
-      nextProblem.changes.some(({ replacesStart }) => replacesStart) &&
+      nextProblem.changes.some(({ replacesStartCommand: replacesStart }) => replacesStart) &&
       countOccurrences(nextProblem, checkAfterChange) >= countOccurrences(nextProblem, check)
     )
       continue;
@@ -128,7 +128,7 @@ export function fixComposeProblems(
   }
   return {
     draft,
-    check,
+    checkResult: check,
     fixedProblems,
     harmsByProblemKey: harms,
     obstaclesByProblemKey: obstacles,
@@ -148,7 +148,7 @@ const problemBatchOf = (
     (problem) =>
       problem.rule === rule &&
       untriedProblems.find(({ member }) => member === problem.member)?.rule === rule &&
-      !problem.changes.some(({ replacesStart }) => replacesStart),
+      !problem.changes.some(({ replacesStartCommand: replacesStart }) => replacesStart),
   );
 
 /**
@@ -161,7 +161,7 @@ function findHarmOfFix(
   checkAfter: StartCheckResult,
 ): Text | undefined {
   // A change with `replacesStartCommand` only activates what the owner has written, so new problems are not its fault.
-  if (changes.some(({ replacesStart }) => replacesStart)) return undefined;
+  if (changes.some(({ replacesStartCommand: replacesStart }) => replacesStart)) return undefined;
   const earlierHarmKeys = new Set(checkBefore.harmfulProblems.map(composeProblemKey));
   const earlierProblemKeys = new Set(
     checkBefore.problems.map(({ rule, member }) => `${rule} ${serviceNameOf(member)}`),
@@ -175,7 +175,7 @@ function findHarmOfFix(
   const harm =
     checkAfter.harmfulProblems.find((one) => !earlierHarmKeys.has(composeProblemKey(one))) ??
     (isUncertain ? newError : undefined);
-  return harm?.what(serviceNameOf(harm.member));
+  return harm?.describeForServices(serviceNameOf(harm.member));
 }
 
 /** Where the patch has made the files differ from the running servers, it has done so on purpose. */
@@ -185,11 +185,13 @@ function withoutDifferencesCausedByPatch(
 ): StartCheckResult {
   const initialProblemKeys = new Set(initialCheck.problems.map(composeProblemKey));
   const isCausedByPatch = (one: ComposeProblem): boolean =>
-    one.isRuntimeDifference === true && !one.causes && !initialProblemKeys.has(composeProblemKey(one));
-  const initialDifferences = new Set(initialCheck.differences.map((one) => render(one)));
+    one.isRuntimeDifference === true &&
+    !one.causedFindingKinds &&
+    !initialProblemKeys.has(composeProblemKey(one));
+  const initialDifferences = new Set(initialCheck.runtimeDifferences.map((one) => render(one)));
   return {
     ...check,
     problems: check.problems.filter((one) => !isCausedByPatch(one)),
-    differences: check.differences.filter((one) => initialDifferences.has(render(one))),
+    runtimeDifferences: check.runtimeDifferences.filter((one) => initialDifferences.has(render(one))),
   };
 }

@@ -65,11 +65,11 @@ export function filesWithIgnoreComments(
       file,
       start: lineStartOffset(before, start),
       end: lineStartOffset(before, start),
-      text: `${indentAt(before, start)}# ${IGNORE_KEYWORD} ${rule}${lineBreakOf(before)}`,
+      newText: `${indentAt(before, start)}# ${IGNORE_KEYWORD} ${rule}${lineBreakOf(before)}`,
     }));
     return {
       path: file,
-      name: setup.machine.displayNameOf(file),
+      name: setup.fileSystem.displayNameOf(file),
       before,
       after: applyTextEdits(before, edits),
     };

@@ -44,12 +44,17 @@ function passwordsInDirective({ words }: TracedDirective, monitoredNames: readon
   return secret && values.length > 0 && names.some(isSecretName) ? [secret.chars] : [];
 }
 
-function passwordsOfMember({ service, start }: ComposeMember, { machine }: ComposeSetup): TracedText[] {
+function passwordsOfMember(
+  { service, start }: ComposeMember,
+  { fileSystem: machine }: ComposeSetup,
+): TracedText[] {
   const monitorDirectives = start.kind === 'server' ? directivesNamed(start, 'sentinel monitor') : [];
   const monitoredNames = monitorDirectives.map(({ words }) => words[2]?.value ?? '');
   const secrets = service.mounts
     .filter(({ isSecret }) => isSecret)
-    .map(({ content, source }) => content ?? toUntracedText(machine.read(source)?.trim() ?? ''))
+    .map(
+      ({ inlineContent: content, source }) => content ?? toUntracedText(machine.read(source)?.trim() ?? ''),
+    )
     // A secret of several lines is a key or a configuration, whose own passwords are among the directives.
     .filter((chars) => !chars.some(({ char }) => char === '\n'));
   return [
@@ -107,7 +112,7 @@ export function editCopiesPassword(before: ComposeSetup, after: ComposeSetup): b
   const existingPasswords = passwordsWithSourceFiles(before);
   return passwordsWithSourceFiles(after).some(({ value, file }) => {
     const content = before.contentOf(file);
-    if (content === after.machine.read(file)) return false;
+    if (content === after.fileSystem.read(file)) return false;
     if (existingPasswords.some((one) => one.value === value && one.file === file)) return false;
     return (
       isPasswordAnOrdinaryWord(value, wordsInHostAndFileNames(before)) ||

@@ -53,7 +53,7 @@ export function planNextStart(
   const shellVariables = [
     ...new Set(unappliedEdits.flatMap((one) => (one?.kind === 'shell' ? one.variable : []))),
   ];
-  const remainingProblems = fixResult.check.problems.filter(isCausedByFiles);
+  const remainingProblems = fixResult.checkResult.problems.filter(isCausedByFiles);
   const isRemaining = (problem: ComposeProblem) =>
     remainingProblems.some((one) => composeProblemKey(one) === composeProblemKey(problem));
   const recurrenceCaveats = describePossibleRecurrence(
@@ -64,18 +64,21 @@ export function planNextStart(
     originalSetup,
   );
   const summarizeCheck = (
-    { outlook, unchecked, differences: unexplainedValues }: StartCheckResult,
+    { predictions: outlook, notChecked: unchecked, runtimeDifferences: unexplainedValues }: StartCheckResult,
     checkProblems: readonly ComposeProblem[],
     setup: ComposeSetup,
   ) => ({
     outlook: shellVariables.length > 0 ? [] : outlook,
-    problems: groupBy(checkProblems, (one) => `${render(one.what(''))} ${isRemaining(one)}`).map(
+    problems: groupBy(
+      checkProblems,
+      (one) => `${render(one.describeForServices(''))} ${isRemaining(one)}`,
+    ).map(
       (similarProblems): NextStartProblem => ({
         ...mergeSimilarProblems(similarProblems, setup, live),
         isPatched: !isRemaining(similarProblems[0]),
-        isForUser: !similarProblems.every(canBePatched),
+        needsManualFix: !similarProblems.every(canBePatched),
         edits: isRemaining(similarProblems[0]) ? [] : describeManualFix(similarProblems, setup),
-        byHand: isRemaining(similarProblems[0])
+        manualSteps: isRemaining(similarProblems[0])
           ? describeManualFix(
               similarProblems,
               setup,
@@ -100,14 +103,14 @@ export function planNextStart(
   const changes = [...fixResult.fixedProblems, ...remainingProblems].flatMap((one) => one.changes);
   const nextStart: NextStartPrediction = {
     files: sources.projects.flatMap(({ files }) => files),
-    isRead: true,
-    readNodeIds: originalSetup.members.filter(isServerMember).flatMap(({ node }) => node?.id ?? []),
+    wereFilesRead: true,
+    predictedNodeIds: originalSetup.members.filter(isServerMember).flatMap(({ node }) => node?.id ?? []),
     ...summarizeCheck(check, problems, originalSetup),
     obstacle: describePatchObstacle(editedFile, unwritableFile, originalSetup),
     patch: patch && {
       ...patch,
-      dataRetention: fixResult.check.dataKeeping,
-      result: summarizeCheck(fixResult.check, remainingProblems, fixResult.draft.setup),
+      dataRetention: fixResult.checkResult.dataRetention,
+      nextStartAfterPatch: summarizeCheck(fixResult.checkResult, remainingProblems, fixResult.draft.setup),
     },
     edits: describeServiceChanges(changes, originalSetup),
   };
@@ -118,7 +121,7 @@ export function planNextStart(
 function describePatchObstacle(
   editedFile: string | undefined,
   unwritableFile: string | undefined,
-  { machine }: ComposeSetup,
+  { fileSystem: machine }: ComposeSetup,
 ): Text | undefined {
   if (editedFile !== undefined)
     return text('{0} has been changed since the containers were started', machine.displayNameOf(editedFile));
@@ -133,13 +136,17 @@ function withoutPasswords(
   mask: (text: string) => string,
 ): NextStartPrediction {
   const maskText = (one: Text): Text => maskTextArgs(one, mask);
-  const maskResult = ({ outlook, problems, notChecked }: ComposePatch['result']): ComposePatch['result'] => ({
+  const maskResult = ({
+    outlook,
+    problems,
+    notChecked,
+  }: ComposePatch['nextStartAfterPatch']): ComposePatch['nextStartAfterPatch'] => ({
     outlook: outlook.map(maskText),
     problems: problems.map((problem) => ({
       ...problem,
       what: maskText(problem.what),
       edits: problem.edits?.map(maskText),
-      byHand: problem.byHand.map(maskText),
+      manualSteps: problem.manualSteps.map(maskText),
     })),
     notChecked: notChecked.map(maskText),
   });
@@ -148,7 +155,7 @@ function withoutPasswords(
     ...nextStart,
     ...maskResult(nextStart),
     edits: edits.map(maskText),
-    patch: patch && { ...patch, result: maskResult(patch.result) },
+    patch: patch && { ...patch, nextStartAfterPatch: maskResult(patch.nextStartAfterPatch) },
   };
 }
 
@@ -168,7 +175,8 @@ function isUnexplainedByFiles(
   const relatedProblems = problems.filter(
     ({ member }) => !involvesServerExit || finding.nodes.includes(member.node?.id ?? ''),
   );
-  if (relatedProblems.some(({ causes = [] }) => isFindingOfKind(finding, causes))) return false;
+  if (relatedProblems.some(({ causedFindingKinds: causes = [] }) => isFindingOfKind(finding, causes)))
+    return false;
   // An error that a repair of the servers can fix is checked again after that repair.
   return involvesServerExit || finding.remedy.kind === 'advice';
 }
@@ -206,19 +214,21 @@ function mergeSimilarProblems(
 ) {
   const nodeIds = similarProblems.flatMap(({ member }) => member.node?.id ?? []);
   const places = similarProblems
-    .map((one) => visibleProblemSpanOf(one, setup.machine))
+    .map((one) => visibleProblemSpanOf(one, setup.fileSystem))
     .map((span) => ({
       ...filePositionOf(span, setup.contentOf(span.file)),
-      name: setup.machine.displayNameOf(span.file),
+      name: setup.fileSystem.displayNameOf(span.file),
     }));
   return {
     rule: similarProblems[0].rule,
-    what: similarProblems[0].what(joinServiceNames(similarProblems.map(({ member }) => member))),
+    what: similarProblems[0].describeForServices(
+      joinServiceNames(similarProblems.map(({ member }) => member)),
+    ),
     losesData: similarProblems.some(({ losesData }) => losesData === true),
-    places: firstOfEach(places, ({ file, line }) => `${file} ${line}`),
+    filePositions: firstOfEach(places, ({ file, line }) => `${file} ${line}`),
     nodeIds,
     findingIds: findings
-      .filter((finding) => isFindingOfKind(finding, similarProblems[0].causes ?? []))
+      .filter((finding) => isFindingOfKind(finding, similarProblems[0].causedFindingKinds ?? []))
       .filter(({ nodes }) => nodeIds.length === 0 || nodes.some((id) => nodeIds.includes(id)))
       .map(({ id }) => id),
   };

@@ -38,17 +38,17 @@ export interface ProjectCommand {
 }
 
 export interface PlannedRolloutStep extends Omit<PatchRolloutStep, 'folder' | 'commands'> {
-  readonly invocations: readonly ProjectCommand[];
+  readonly projectCommands: readonly ProjectCommand[];
 }
 
-interface ContainerAction {
+interface RolloutAction {
   readonly kind: 'restart' | 'recreate' | 'down';
   readonly services: ReadonlySet<string>;
-  readonly invocations: readonly ProjectCommand[];
+  readonly projectCommands: readonly ProjectCommand[];
 }
 
 const SURVIVING_STORAGE_BY_ACTION: Readonly<
-  Record<ContainerAction['kind'], readonly DataRetention['keptBy'][]>
+  Record<RolloutAction['kind'], readonly DataRetention['keptBy'][]>
 > = {
   restart: ['mount', 'anonymousVolume', 'container'],
   recreate: ['mount', 'anonymousVolume'],
@@ -70,7 +70,7 @@ const composeCommand = (...args: string[]): ProjectCommand => ({ program: 'compo
 export function planRolloutStep(
   projectName: string,
   setups: { readonly before: ComposeSetup; readonly after: ComposeSetup },
-  patch: Pick<ComposePatch, 'files' | 'dataRetention'>,
+  patch: Pick<ComposePatch, 'patchedFiles' | 'dataRetention'>,
   state: ComposeProjectState,
 ): PlannedRolloutStep | undefined {
   const [before, after] = [setups.before, setups.after].map(({ projects }) =>
@@ -78,12 +78,12 @@ export function planRolloutStep(
   );
   if (!before || !after) return undefined;
   const projectMembers = ({ members: allMembers }: ComposeSetup) =>
-    allMembers.filter(({ service }) => service.project === projectName);
+    allMembers.filter(({ service }) => service.projectName === projectName);
   const dataRetentions = patch.dataRetention.filter(({ project }) => project === projectName);
   const action = new RolloutPlanner(
     { project: before, members: projectMembers(setups.before) },
     { project: after, members: projectMembers(setups.after) },
-    patch.files.map(({ path }) => path).filter((path) => !after.inputFiles.includes(path)),
+    patch.patchedFiles.map(({ path }) => path).filter((path) => !after.inputFiles.includes(path)),
     dataRetentions,
     state,
   ).planAction();
@@ -97,16 +97,17 @@ export function planRolloutStep(
   const effect = effectOnData(dataRetentions, patch.dataRetention, action, state.shape);
   return {
     ...effect,
-    invocations: action.invocations,
+    projectCommands: action.projectCommands,
     nodesAtRiskOfDataLoss: [...new Set(atRisk.map(({ service }) => service.name))],
     keepsKeys: effect.keepsKeys && atRisk.length === 0,
   };
 }
 
 /** A data node that is stopped cannot tell whether it has saved any keys. */
-function losesSavedData(member: ComposeMember, { kind, services }: ContainerAction): boolean {
+function losesSavedData(member: ComposeMember, { kind, services }: RolloutAction): boolean {
   const { node, service } = member;
-  if (!node || node.answer.kind === 'data' || kind === 'restart' || !services.has(service.name)) return false;
+  if (!node || node.pollResult.kind === 'data' || kind === 'restart' || !services.has(service.name))
+    return false;
   if (
     !isServerMember(member) ||
     member.start.isSentinel ||
@@ -122,9 +123,9 @@ function losesSavedData(member: ComposeMember, { kind, services }: ContainerActi
 function effectOnData(
   projectRetentions: readonly DataRetention[],
   allRetentions: readonly DataRetention[],
-  { kind, services }: ContainerAction,
+  { kind, services }: RolloutAction,
   shape: ComposeProjectState['shape'],
-): Omit<PlannedRolloutStep, 'invocations' | 'nodesAtRiskOfDataLoss'> {
+): Omit<PlannedRolloutStep, 'projectCommands' | 'nodesAtRiskOfDataLoss'> {
   const affectedNodes = projectRetentions.filter(({ service }) => services.has(service));
   const nodesLosingData = affectedNodes.filter(
     ({ keptBy }) => !SURVIVING_STORAGE_BY_ACTION[kind].includes(keptBy),
@@ -164,7 +165,7 @@ class RolloutPlanner {
     readonly state: ComposeProjectState,
   ) {}
 
-  planAction(): ContainerAction | undefined {
+  planAction(): RolloutAction | undefined {
     const changedNetworks = this.#changedNetworks();
     const reconnectedServices = this.#serviceNamesWhere(
       (service) =>
@@ -201,7 +202,7 @@ class RolloutPlanner {
     ) {
       const hasDependents = this.#restartedDependents(changedServices).length > 0;
       const restart = composeCommand('restart', ...(hasDependents ? ['--no-deps'] : []), ...changedServices);
-      return { kind: 'restart', services: changedServices, invocations: [restart] };
+      return { kind: 'restart', services: changedServices, projectCommands: [restart] };
     }
     const buildFlags = rebuiltServices.length > 0 ? ['--build'] : [];
     if (this.#breaksCluster(changedServices, changedNetworks.length > 0)) {
@@ -213,7 +214,7 @@ class RolloutPlanner {
       return {
         kind: 'down',
         services: allServices,
-        invocations: [composeCommand('down'), this.#upCommand(allServices, buildFlags)],
+        projectCommands: [composeCommand('down'), this.#upCommand(allServices, buildFlags)],
       };
     }
     const services = new Set([...changedServices, ...stoppedOrFailedServices]);
@@ -250,7 +251,7 @@ class RolloutPlanner {
     return {
       kind: 'recreate',
       services: changedServices,
-      invocations: [
+      projectCommands: [
         ...(networksToRemove.length > 0 ? removalCommands : []),
         ...upCommands,
         ...volumeRenewalCommands,
@@ -347,7 +348,7 @@ class RolloutPlanner {
       const { start } = this.#membersOf(version, service.name)[0] ?? {};
       const lines =
         start?.kind === 'server' ? start.directives : start?.kind === 'creator' ? [start.launch] : [];
-      const launchDetails = start?.kind === 'server' ? [start.file?.path, start.isBehindShell] : [];
+      const launchDetails = start?.kind === 'server' ? [start.configFile?.path, start.isBehindShell] : [];
       return JSON.stringify([launchDetails, lines.map(({ words }) => words.map(({ value }) => value))]);
     };
     return (
@@ -360,7 +361,8 @@ class RolloutPlanner {
     return [this.before, this.after]
       .flatMap((version) => this.#membersOf(version, name))
       .every(
-        ({ start }) => start.kind === 'server' && !start.variables && start.file?.mount?.kind === 'bind',
+        ({ start }) =>
+          start.kind === 'server' && !start.bitnamiVariables && start.configFile?.mount?.kind === 'bind',
       );
   }
 

@@ -17,7 +17,7 @@ export interface ComposeProblemDetails {
   /** Set if the project may work all the same, on some machines or if it is started in another way. */
   readonly isUncertain?: boolean;
   /** Describes the problem for a list of service names, so that one sentence covers all services that have it. */
-  readonly what: (names: string) => Text;
+  readonly describeForServices: (names: string) => Text;
   readonly losesData?: boolean;
   /** Set if `up` would fail or never end. Like a loss of data, no patch may bring that about. */
   readonly blocksStart?: boolean;
@@ -26,11 +26,11 @@ export interface ComposeProblemDetails {
   /** The changes that fix the problem. All of them, or none, must be made. */
   readonly changes?: readonly ServiceChange[];
   /** The cost of those changes besides what their rule says. `lint` replaces it with the whole cost. */
-  readonly risk?: Text | undefined;
+  readonly fixRisk?: Text | undefined;
   /** Advice for the user, if there are no changes. */
   readonly advice?: Text | undefined;
   /** The findings that the problem causes, by their rules or repairs. */
-  readonly causes?: readonly (RuleId | RepairKind)[];
+  readonly causedFindingKinds?: readonly (RuleId | RepairKind)[];
   /** Set if the files are only known to be wrong because the running server differs. */
   readonly isRuntimeDifference?: boolean;
 }

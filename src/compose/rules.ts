@@ -57,7 +57,7 @@ export const RUN_AS_ROOT_RISK = text(
 const PLAINTEXT_BUS_RISK = text(
   'This fix allows a cluster bus without TLS, and an old image may reject the setting.',
 );
-const FROZEN_IMAGE_RISK = text(
+const ARCHIVED_IMAGE_RISK = text(
   'The frozen copy gets no security updates, and the service gets a new container.',
 );
 
@@ -147,7 +147,7 @@ const RULE_TABLE = {
   daemonize: { severity: 'error', needs: {}, fix: SERVER_START_RISK },
   'shared-data': { severity: 'error', needs: {}, fix: RUN_AS_ROOT_RISK },
   'duplicate-module': { severity: 'error', needs: {}, fix: SERVER_START_RISK },
-  'withdrawn-image': { severity: 'warning', needs: {}, fix: FROZEN_IMAGE_RISK },
+  'withdrawn-image': { severity: 'warning', needs: {}, fix: ARCHIVED_IMAGE_RISK },
   'dependency-cycle': { severity: 'error', needs: {}, fix: 'none' },
   'data-loss': { severity: 'error', needs: {}, fix: REPLICATION_RISK },
   'stop-signal': { severity: 'error', needs: {}, fix: 'none' },

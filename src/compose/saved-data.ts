@@ -9,7 +9,7 @@ export const isMasterWithKeys = ({ node }: ComposeMember): boolean =>
   node !== undefined && observedRole(node) === 'master' && keyCountOf(node) > 0;
 
 export const serverDataFolder = (member: ServerMember): string =>
-  resolveContainerPath(member.start.folder, effectiveSettingText(member, 'dir') ?? '.');
+  resolveContainerPath(member.start.workingDir, effectiveSettingText(member, 'dir') ?? '.');
 
 /** Whether the next container of a server will find the file that the server writes to this path. */
 export function nextContainerKeepsFile({ service, node }: ServerMember, path: string): boolean {
@@ -26,16 +26,16 @@ export const isAofConfigured = (member: ServerMember): boolean =>
 
 /** With appendonly, a server loads nothing but its AOF, even if it has never written one. */
 export function lacksConfiguredAofFile(member: ServerMember): boolean {
-  const { answer } = member.node ?? {};
-  const isAofOff = answer?.kind === 'data' && !answer.server.appendOnlyFile;
+  const { pollResult } = member.node ?? {};
+  const isAofOff = pollResult?.kind === 'data' && !pollResult.server.isAofEnabled;
   return isAofConfigured(member) && isAofOff && nextContainerKeepsFile(member, serverDataFolder(member));
 }
 
 /** Whether the server writes its keys to the files that it would load at its next start. */
 export function savesKeysAtStop(member: ServerMember): boolean {
-  const { answer, evidence } = member.node ?? {};
-  if (isAofConfigured(member)) return answer?.kind !== 'data' || answer.server.appendOnlyFile;
-  return effectiveSettingText(member, 'save') !== '' && evidence?.config?.persistent !== false;
+  const { pollResult, evidence } = member.node ?? {};
+  if (isAofConfigured(member)) return pollResult?.kind !== 'data' || pollResult.server.isAofEnabled;
+  return effectiveSettingText(member, 'save') !== '' && evidence?.config?.hasPersistence !== false;
 }
 
 /** Whether the server would start with the keys that it has when it is stopped. */

@@ -44,8 +44,8 @@ export function findServersToBackUp(
       (mayReplicate(findMemberOfService(after, member.service) ?? member) ||
         (recreatedMembers.includes(member) && !membersKeepingKeys.includes(member))),
   );
-  return groupBy(endangeredMembers, ({ service }) => `${service.project} ${service.name}`).map(([member]) =>
-    toServerToBackUp(member, before, after),
+  return groupBy(endangeredMembers, ({ service }) => `${service.projectName} ${service.name}`).map(
+    ([member]) => toServerToBackUp(member, before, after),
   );
 }
 
@@ -67,7 +67,8 @@ function withDependents(
     for (const candidate of members)
       if (
         isSameService(candidate.service, service) ||
-        (candidate.service.project === service.project && candidate.service.dependsOn.has(service.name))
+        (candidate.service.projectName === service.projectName &&
+          candidate.service.dependsOn.has(service.name))
       )
         result.add(candidate);
   return [...result];

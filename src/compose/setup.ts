@@ -17,10 +17,10 @@ import type {
 } from './read/model';
 import { readComposeProject } from './read/project';
 import {
-  type ComposeServerStart,
+  type ComposeServerStartup,
   effectiveSetting,
-  readComposeServiceStart,
-  type ServiceStart,
+  readComposeServiceStartup,
+  type ServiceStartup,
   settingNameOfDirective,
 } from './read/service-start';
 
@@ -30,13 +30,13 @@ export interface ProjectContainer {
   readonly project: string;
   readonly service: string;
   readonly imageName: string;
-  readonly image: ImageDefaults;
+  readonly imageDefaults: ImageDefaults;
   /** The entry point, command and environment with which the container was created. */
-  readonly created: Pick<ImageDefaults, 'entrypoint' | 'cmd' | 'env'>;
+  readonly createdWith: Pick<ImageDefaults, 'entrypoint' | 'cmd' | 'env'>;
   /** When the container last read its mounted files, ms since 1970. */
   readonly startedAt: number;
   /** When the image that its next container would get was built, ms since 1970. Read only for services with `build`. */
-  readonly builtAt?: number | undefined;
+  readonly imageBuiltAt?: number | undefined;
   /** Undefined unless the container has exited. */
   readonly exitCode: number | undefined;
 }
@@ -45,7 +45,7 @@ export interface ComposeSources {
   readonly projects: readonly ComposeProjectLabels[];
   readonly containers: readonly ProjectContainer[];
   readonly nodes: readonly NodeSnapshot[];
-  readonly machine: EditableComposeFileSystem;
+  readonly fileSystem: EditableComposeFileSystem;
   /** Compose's own reading of the services that it reads differently than we do. */
   readonly servicesResolvedByCompose: readonly ComposeService[];
 }
@@ -53,7 +53,7 @@ export interface ComposeSources {
 /** A service, with one of its containers. */
 export interface ComposeMember {
   readonly service: ComposeService;
-  readonly start: ServiceStart;
+  readonly start: ServiceStartup;
   /** The service's image, or the one on which that is built. */
   readonly baseImage: string;
   readonly container: ProjectContainer | undefined;
@@ -62,7 +62,7 @@ export interface ComposeMember {
 }
 
 export interface ServerMember extends ComposeMember {
-  readonly start: ComposeServerStart;
+  readonly start: ComposeServerStartup;
 }
 
 export interface ComposeSetup {
@@ -71,7 +71,7 @@ export interface ComposeSetup {
   readonly members: readonly ComposeMember[];
   /** The members that the chosen profiles leave out, but that another profile may start beside them. */
   readonly inactiveMembers?: readonly ComposeMember[];
-  readonly machine: EditableComposeFileSystem;
+  readonly fileSystem: EditableComposeFileSystem;
   /** Empty for a file that cannot be read. */
   readonly contentOf: (file: string) => string;
 }
@@ -81,28 +81,28 @@ export function readComposeSetup({
   projects: labels,
   containers,
   nodes,
-  machine,
+  fileSystem: machine,
   servicesResolvedByCompose,
 }: ComposeSources): ComposeSetup {
   const projects = labels.map((one) => readComposeProject(one, machine));
   const emptyVolumes = containers.length === 0 ? projects.flatMap(unsharedVolumes) : [];
   const members = projects
-    .flatMap(({ services, inactiveServices, isCheckout }) =>
+    .flatMap(({ services, inactiveServices, isFreshCheckout: isCheckout }) =>
       isCheckout ? [...services, ...inactiveServices] : services,
     )
     .map((service) => servicesResolvedByCompose.find((one) => isSameService(one, service)) ?? service)
     .flatMap((service) => {
       const serviceContainers = containers.filter(
-        (one) => one.project === service.project && one.service === service.name,
+        (one) => one.project === service.projectName && one.service === service.name,
       );
       const containerWithSameImage = containers.find(({ imageName }) => imageName === service.image);
-      const { base: baseImage, defaults } = declaredImageOf(service, machine);
-      const image = (serviceContainers[0] ?? containerWithSameImage)?.image ?? defaults;
+      const { baseImage, defaults } = declaredImageOf(service, machine);
+      const image = (serviceContainers[0] ?? containerWithSameImage)?.imageDefaults ?? defaults;
       return (serviceContainers.length > 0 ? serviceContainers : [undefined]).flatMap((container) => {
         const containerNodes = nodes.filter((node) => container && node.container?.id === container.id);
         const masterName = containerNodes[0] && monitoredMasterNames(containerNodes[0])[0];
-        const facts = { image, containerId: container?.id, masterName, emptyVolumes };
-        const start = startIfReadable(service, readComposeServiceStart(service, facts, machine));
+        const facts = { imageDefaults: image, containerId: container?.id, masterName, emptyVolumes };
+        const start = startIfReadable(service, readComposeServiceStartup(service, facts, machine));
         return (containerNodes.length > 0 ? containerNodes : [undefined]).map((node) => ({
           service,
           start,
@@ -112,7 +112,7 @@ export function readComposeSetup({
         }));
       });
     });
-  return { projects, members, machine, contentOf: (file) => machine.read(file) ?? '' };
+  return { projects, members, fileSystem: machine, contentOf: (file) => machine.read(file) ?? '' };
 }
 
 /** The volumes that only one service uses. In a new checkout, they are empty when that service starts. */
@@ -126,7 +126,7 @@ function unsharedVolumes({ name, services, inactiveServices }: ComposeProject): 
 }
 
 export const isSameService = (a: ComposeService, b: ComposeService): boolean =>
-  a.project === b.project && a.name === b.name;
+  a.projectName === b.projectName && a.name === b.name;
 
 export const composeNetworksIn = ({ projects }: ComposeSetup): ComposeNetwork[] =>
   projects.flatMap(({ networks }) => networks);
@@ -134,7 +134,7 @@ export const composeNetworksIn = ({ projects }: ComposeSetup): ComposeNetwork[] 
 export const projectOfService = (
   { projects }: ComposeSetup,
   service: ComposeService,
-): ComposeProject | undefined => projects.find(({ name }) => name === service.project);
+): ComposeProject | undefined => projects.find(({ name }) => name === service.projectName);
 
 export const isServerMember = (member: ComposeMember): member is ServerMember =>
   member.start.kind === 'server';
@@ -157,10 +157,13 @@ export const effectiveSettingText = ({ start }: ServerMember, name: string): str
   effectiveSetting(start, name)?.text;
 
 /** The names under which a sentinel monitors its topology's master. */
-export const monitoredMasterNames = ({ monitors, answer }: NodeSnapshot): readonly string[] =>
-  monitors?.length || answer.kind !== 'sentinel'
+export const monitoredMasterNames = ({
+  monitoredMasterNames: monitors,
+  pollResult,
+}: NodeSnapshot): readonly string[] =>
+  monitors?.length || pollResult.kind !== 'sentinel'
     ? (monitors ?? [])
-    : answer.views.map((view) => view.masterName);
+    : pollResult.masterViews.map((view) => view.masterName);
 
 /** Looks members up by keys, in the order of the files. Searching them all for each service would take quadratic time. */
 export function indexMembersBy(
@@ -180,8 +183,9 @@ const membersNamed = indexMembersBy(({ service }) => [service.name]);
 /** The member of a service in a setup that was read again. */
 export const findMemberOfService = (
   setup: ComposeSetup,
-  { project, name }: Pick<ComposeService, 'project' | 'name'>,
-): ComposeMember | undefined => membersNamed(setup, name).find(({ service }) => service.project === project);
+  { projectName: project, name }: Pick<ComposeService, 'projectName' | 'name'>,
+): ComposeMember | undefined =>
+  membersNamed(setup, name).find(({ service }) => service.projectName === project);
 
 /** The keys of a service that decide what it runs, or which hosts it can reach. */
 const START_AFFECTING_KEYS = [
@@ -204,7 +208,7 @@ const START_AFFECTING_VARIABLE_PATTERN =
 function dependsOnUnsetVariable(directive: TracedDirective): boolean {
   const { words } = directive;
   const unsetWordIndex = words.findIndex(({ chars }) =>
-    chars.some(({ isUnknown, unset }) => isUnknown && unset),
+    chars.some(({ isUnknown, unsetVariableName: unset }) => isUnknown && unset),
   );
   if (unsetWordIndex < 0) return false;
   const name = settingNameOfDirective(directive);
@@ -216,7 +220,7 @@ function dependsOnUnsetVariable(directive: TracedDirective): boolean {
 
 function startDependsOnVariable(
   { unsetVariables, mounts, image }: ComposeService,
-  start: ServiceStart,
+  start: ServiceStartup,
 ): boolean {
   if (unsetVariables.length === 0) return false;
   if (start.kind === 'script') return hasUnknownPart(image) && !/^[^?]+:/.test(image);
@@ -234,15 +238,15 @@ function startDependsOnVariable(
     ({ source, target }) => hasUnknownPart(source) && !target.endsWith('/data'),
   );
   const affectsImageScript =
-    start.variables !== undefined &&
+    start.bitnamiVariables !== undefined &&
     (mayFindFile || isUnsetVariableUsedIn((key) => START_AFFECTING_VARIABLE_PATTERN.test(key)));
   return affectsImageScript || start.directives.some(dependsOnUnsetVariable);
 }
 
 /** A start that depends on more than the values of its settings is not read while a variable is missing. */
-function startIfReadable(service: ComposeService, start: ServiceStart): ServiceStart {
-  const { missingEnvFile, failure, span } = service;
-  const unreadableStart = (why: Text): ServiceStart => ({ kind: 'script', why, span });
+function startIfReadable(service: ComposeService, start: ServiceStartup): ServiceStartup {
+  const { missingEnvFile, readFailure: failure, span } = service;
+  const unreadableStart = (why: Text): ServiceStartup => ({ kind: 'script', why, span });
   if (failure) return unreadableStart(text('its definition cannot be read'));
   if (missingEnvFile) return unreadableStart(text('its env file is missing'));
   return startDependsOnVariable(service, start) ? unreadableStart(text('a variable is not set')) : start;

@@ -15,7 +15,7 @@ import type { TopologyLocks } from './sessions/topology-locks';
 /** The functions that use cases need from folders that they may not import. src/features.ts hands them in. */
 export interface FeatureHooks {
   /** Runs an operation that may interrupt the user's programs, and adds its impact on them to the activity. */
-  observePrograms<T>(
+  observeClientPrograms<T>(
     app: Application,
     topology: TopologySnapshot,
     cause: Text,
@@ -24,7 +24,7 @@ export interface FeatureHooks {
     options?: { readonly slotsMove?: boolean },
   ): Promise<T>;
   /** The names of the user's programs that are connected to these nodes. */
-  programNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;
+  clientProgramNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;
   /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
   undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
   /**
@@ -41,7 +41,7 @@ export interface FeatureHooks {
   /**
    * The predicted state of a topology after `docker compose down` and `up`; undefined unless Compose has started it.
    */
-  nextStartOf(
+  predictNextComposeStart(
     app: Application,
     examination: TopologyExamination,
     repairedFindings: readonly Finding[],
@@ -53,12 +53,12 @@ export interface FeatureHooks {
 export interface Application {
   readonly monitor: EngineMonitor;
   /** All engines of this process. */
-  readonly sessions: EngineSessions;
+  readonly engineSessions: EngineSessions;
   /**
    * The application for the engine that hosts the row, topology or node with this id; this one if the id is unknown.
    */
-  forEngineHosting(id: unknown): Application;
-  readonly features: FeatureHooks;
+  contextForEngineOf(id: unknown): Application;
+  readonly featureHooks: FeatureHooks;
   readonly log: Log;
   /** Records what operations did. */
   readonly activity: ActivityLogs;
@@ -73,7 +73,7 @@ export interface Application {
   /** Tells the user of a side effect that no result mentions. */
   notify(message: Text): void;
   /** Whether the files that containers name in their labels may be read. By default, they may. */
-  isTrusted?(): boolean;
+  isWorkspaceTrusted?(): boolean;
 }
 
 /** An application that must be closed, or the process would not exit. */

@@ -47,7 +47,7 @@ export function resolvePausedNodeName({ nodes }: TopologySnapshot, selector: str
   if (!isRoleName(selector) || nodes.some(({ name }) => name === selector)) return selector;
   const isSentinel = selector === 'sentinel';
   const names = nodes
-    .filter((node) => isPaused(node) && (node.intended === 'sentinel') === isSentinel)
+    .filter((node) => isPaused(node) && (node.intendedRole === 'sentinel') === isSentinel)
     .map(({ name }) => name);
   if (names.length <= 1 || isSentinel) return names[0] ?? selector;
   throw new Failure(text('Several nodes are paused, and they cannot tell their roles'), {

@@ -7,7 +7,7 @@ import { Backoff } from './model/util/backoff';
 export interface PollOptions {
   readonly timeoutMs: number;
   /** The pause between two checks. */
-  readonly everyMs: number;
+  readonly intervalMs: number;
   /** Ends a pause with Cancelled. */
   readonly signal?: AbortSignal;
 }
@@ -19,7 +19,7 @@ export interface PollOptions {
 export async function poll<T>(
   check: () => T | Promise<T>,
   isDone: (result: T) => boolean,
-  { timeoutMs, everyMs, signal }: PollOptions,
+  { timeoutMs, intervalMs: everyMs, signal }: PollOptions,
 ): Promise<T> {
   for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(everyMs, signal)) {
     const result = await check();
@@ -30,7 +30,7 @@ export async function poll<T>(
 /** Returns when the condition no longer holds, or at the deadline. It is not checked after that. */
 export async function waitWhile(
   condition: () => boolean | Promise<boolean>,
-  { timeoutMs, everyMs, signal }: PollOptions,
+  { timeoutMs, intervalMs: everyMs, signal }: PollOptions,
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (performance.now() < deadline && (await condition())) await cancelableDelay(everyMs, signal);
@@ -40,7 +40,7 @@ export async function waitWhile(
 export async function retry<T>(
   attempt: () => Promise<T>,
   isTransient: (error: unknown) => boolean,
-  { timeoutMs, everyMs, signal }: PollOptions,
+  { timeoutMs, intervalMs: everyMs, signal }: PollOptions,
 ): Promise<T> {
   for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(everyMs, signal)) {
     try {

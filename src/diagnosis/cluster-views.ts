@@ -1,6 +1,6 @@
-import { peerReportOn } from '../core/model/answers/peer-reports';
 import { peersById } from '../core/model/cluster-facts';
 import { slotOwnershipSignature } from '../core/model/parse/cluster-nodes';
+import { peerReportOn } from '../core/model/poll-results/peer-reports';
 import { type EvidenceLine, oncePerSnapshot, quotedEvidenceLine } from '../core/model/rules/rule';
 import {
   eachSlot,
@@ -17,15 +17,15 @@ export interface ClusterMember {
   readonly node: NodeSnapshot;
   readonly view: ClusterView;
   /** The node's own line in CLUSTER NODES. */
-  readonly self: ClusterPeer;
+  readonly ownEntry: ClusterPeer;
 }
 
 export const respondingClusterNodesIn = oncePerSnapshot(
   ({ nodes }: TopologySnapshot): readonly ClusterMember[] =>
     nodes.flatMap((node) => {
-      const view = node.answer.kind === 'data' ? node.answer.cluster : undefined;
+      const view = node.pollResult.kind === 'data' ? node.pollResult.cluster : undefined;
       const self = view && peersById(view).get(view.myId);
-      return view && self ? [{ node, view, self }] : [];
+      return view && self ? [{ node, view, ownEntry: self }] : [];
     }),
 );
 
@@ -134,7 +134,7 @@ export const peerEvidenceLinesAbout = (id: string, members: readonly ClusterMemb
 /** A master with slots, as `reporter` lists it: the master itself or, if that was not queried, a peer. */
 export interface ListedSlotOwner {
   readonly node: NodeSnapshot;
-  readonly line: ClusterPeer;
+  readonly peerEntry: ClusterPeer;
   readonly reporter: ClusterMember;
 }
 
@@ -144,12 +144,12 @@ export function liveSlotOwnersIn(snapshot: TopologySnapshot): ListedSlotOwner[] 
   const unqueriedMasters = snapshot.nodes.flatMap((node) => {
     const { id, isUp } = peerReportOn(node, snapshot) ?? {};
     const [report] = id && isUp ? peerEntriesFor(id, members) : [];
-    return report ? { node, line: report.peer, reporter: report.reporter } : [];
+    return report ? { node, peerEntry: report.peer, reporter: report.reporter } : [];
   });
   return [
-    ...members.map((reporter) => ({ node: reporter.node, line: reporter.self, reporter })),
+    ...members.map((reporter) => ({ node: reporter.node, peerEntry: reporter.ownEntry, reporter })),
     ...unqueriedMasters,
-  ].filter(({ line }) => hasMasterFlag(line) && line.slots.length > 0);
+  ].filter(({ peerEntry: line }) => hasMasterFlag(line) && line.slots.length > 0);
 }
 
 /** Adjacent slots with the same claimants and listed owners. */
@@ -170,12 +170,12 @@ export const slotClaims = oncePerSnapshot((snapshot: TopologySnapshot) =>
 );
 
 function findSlotClaims(members: readonly ClusterMember[]): readonly ClaimedSlotRange[] {
-  const masters = members.filter(({ self }) => hasMasterFlag(self));
+  const masters = members.filter(({ ownEntry: self }) => hasMasterFlag(self));
   // Usually all members agree, so evaluate identical views only once.
   const listedPeers = distinctBy(members, ({ view }) => viewSignatureOf(view)).flatMap(
     ({ view }) => view.peers,
   );
-  const ranges = [...masters.map(({ self }) => self), ...listedPeers].flatMap(({ slots }) => slots);
+  const ranges = [...masters.map(({ ownEntry: self }) => self), ...listedPeers].flatMap(({ slots }) => slots);
   const rangeStarts = [...new Set([0, ...ranges.flatMap(([first, last]) => [first, last + 1])])].sort(
     (a, b) => a - b,
   );
@@ -193,7 +193,7 @@ function findSlotClaims(members: readonly ClusterMember[]): readonly ClaimedSlot
     new Set(
       slots.flatMap(([first, last]) => claims.slice(indexByStart.get(first), indexByStart.get(last + 1))),
     );
-  for (const master of masters) for (const { claimants } of claimsOf(master.self)) claimants.push(master);
+  for (const master of masters) for (const { claimants } of claimsOf(master.ownEntry)) claimants.push(master);
   for (const peer of listedPeers)
     for (const { listedOwnerIds } of claimsOf(peer)) listedOwnerIds.add(peer.id);
   return claims.filter(({ first, last }) => first <= last);
@@ -225,7 +225,7 @@ export function slotsWhereClaim(
 export function unownedSlots(snapshot: TopologySnapshot): SlotRange[] {
   const members = clusterMembersIn(snapshot);
   if (members.length === 0) return [];
-  const respondingIds = new Set(members.map((m) => m.self.id));
+  const respondingIds = new Set(members.map((m) => m.ownEntry.id));
   return slotsWhereClaim(
     slotClaims(snapshot),
     ({ claimants, listedOwnerIds }) =>

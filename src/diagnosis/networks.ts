@@ -13,7 +13,7 @@ export function nodesShareNoNetwork(a: NodeSnapshot, b: NodeSnapshot): boolean {
   const networksOfA = networksOf(a);
   const networksOfB = networksOf(b);
   // A container that uses the network of another one lists none.
-  if ([a, b].some(({ evidence }) => evidence?.container?.networkOwner !== undefined)) return false;
+  if ([a, b].some(({ evidence }) => evidence?.container?.networkContainerId !== undefined)) return false;
   if (
     !networksOfA ||
     !networksOfB ||
@@ -30,8 +30,8 @@ export function mostCommonNetwork(nodes: readonly NodeSnapshot[]): string | unde
 }
 
 /** Whether the container is known to keep its address across restarts. */
-export const hasFixedIpAddress = ({ evidence }: NodeSnapshot): boolean =>
-  evidence?.container?.networks.every((n) => n.isFixed) ?? false;
+export const hasStaticIpAddress = ({ evidence }: NodeSnapshot): boolean =>
+  evidence?.container?.networks.every((n) => n.isStatic) ?? false;
 
 export const describeNetworks = (node: NodeSnapshot): string =>
   `networks: ${networksOf(node)?.join(', ') || '-'}`;

@@ -11,7 +11,7 @@ const MAX_REFUSAL_AGE_SECONDS = 20;
 export const recentAclRefusals = ({ evidence }: NodeSnapshot): AclLogEntry[] =>
   (evidence?.aclLog ?? []).filter(({ ageSeconds }) => ageSeconds <= MAX_REFUSAL_AGE_SECONDS);
 
-export const aclRefusalLine = (
+export const aclRefusalEvidenceLine = (
   node: NodeSnapshot,
   { reason, object, user, host, count }: AclLogEntry,
 ): EvidenceLine =>
@@ -21,11 +21,11 @@ export const aclRefusalLine = (
   );
 
 /** Evidence of all that a node has lately refused, to any client. */
-export const recentRefusalLines = (node: NodeSnapshot): EvidenceLine[] => [
+export const recentRefusalEvidenceLines = (node: NodeSnapshot): EvidenceLine[] => [
   ...recentAclRefusals(node)
     .slice(0, 2)
-    .map((entry) => aclRefusalLine(node, entry)),
-  ...Object.entries(node.evidence?.newErrors ?? {}).map(([name, count]) =>
+    .map((entry) => aclRefusalEvidenceLine(node, entry)),
+  ...Object.entries(node.evidence?.newErrorCounts ?? {}).map(([name, count]) =>
     inferredEvidenceLine(node, `${name} has just risen by ${count}`),
   ),
 ];

@@ -6,12 +6,13 @@ import { type Text, text } from '../core/model/text';
 import { userActionTitle } from '../core/model/user-actions';
 
 /** A node that we cannot ask may have keys. */
-const mayHaveData = ({ intended, answer }: NodeSnapshot): boolean =>
+const mayHaveData = ({ intendedRole: intended, pollResult }: NodeSnapshot): boolean =>
   intended !== 'sentinel' &&
-  answer.kind !== 'notRunning' &&
-  !(answer.kind === 'data' && answer.server.keys === 0 && !answer.server.mayHaveMoreThanKeys);
+  pollResult.kind !== 'notRunning' &&
+  !(pollResult.kind === 'data' && pollResult.server.keyCount === 0 && !pollResult.server.mayHaveNonKeyData);
 
-const hasAof = ({ answer }: NodeSnapshot): boolean => answer.kind === 'data' && answer.server.appendOnlyFile;
+const hasAof = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' && pollResult.server.isAofEnabled;
 
 const nodesStartedByHand = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
   nodes.filter(({ evidence }) => evidence?.isStartedByHand);
@@ -38,12 +39,15 @@ function restartSentence(nodes: readonly NodeSnapshot[]): Text {
 function recreationWarning(nodes: readonly NodeSnapshot[]): Text | undefined {
   const manuallyStartedNodes = nodesStartedByHand(nodes);
   const nodesWithData = nodes.filter(
-    (node) => mayHaveData(node) || (node.intended !== 'sentinel' && node.answer.kind === 'notRunning'),
+    (node) =>
+      mayHaveData(node) || (node.intendedRole !== 'sentinel' && node.pollResult.kind === 'notRunning'),
   );
   const saveAdvice = text(
     'A new container starts empty unless its data folder is on a named volume or mounted, so first save the data of {0} with {1}.',
     joinFirstThreeNames(nodesWithData),
-    nodesWithData.every(({ answer }) => answer.kind === 'data') ? userActionTitle('backUp') : '“docker cp”',
+    nodesWithData.every(({ pollResult }) => pollResult.kind === 'data')
+      ? userActionTitle('backUp')
+      : '“docker cp”',
   );
   const startAdvice = text(
     'You have to start {0} by hand again in the new container.',

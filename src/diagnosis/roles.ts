@@ -1,12 +1,12 @@
 // The responding nodes of each role, with what they report.
 
-import { isMasterReportedByPeer } from '../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../core/model/cluster-facts';
 import { oncePerSnapshot } from '../core/model/rules/rule';
 import type {
   MasterFacts,
   NodeSnapshot,
   ReplicaFacts,
-  SentinelAnswer,
+  SentinelPollResult,
   SentinelView,
   TopologySnapshot,
 } from '../core/model/snapshot';
@@ -36,7 +36,7 @@ export interface ReplicaNode {
 
 export interface SentinelNode {
   readonly node: NodeSnapshot;
-  readonly answer: SentinelAnswer;
+  readonly pollResult: SentinelPollResult;
   /** What it reports about the topology's master; undefined if it monitors nothing. */
   readonly view: SentinelView | undefined;
 }
@@ -55,12 +55,14 @@ export const replicasIn = ({ nodes }: TopologySnapshot): ReplicaNode[] =>
 
 export function sentinelsIn({ nodes }: TopologySnapshot): SentinelNode[] {
   return nodes.flatMap((node) =>
-    node.answer.kind === 'sentinel' ? [{ node, answer: node.answer, view: node.answer.views[0] }] : [],
+    node.pollResult.kind === 'sentinel'
+      ? [{ node, pollResult: node.pollResult, view: node.pollResult.masterViews[0] }]
+      : [],
   );
 }
 
 /** The only node that answers as master; undefined if there is none or several. */
 export function soleMasterOf(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  if (snapshot.nodes.some((node) => isMasterReportedByPeer(node, snapshot))) return undefined;
+  if (snapshot.nodes.some((node) => isMasterAccordingToPeers(node, snapshot))) return undefined;
   return onlyItem(mastersOf(snapshot));
 }

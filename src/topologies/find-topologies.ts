@@ -10,7 +10,9 @@ import { findListedTopology, relistAllEngines } from '../core/sessions/lookup';
 import { undoLeftoverChangesIfAny } from './temporary-changes/check-leftover-changes';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
-export async function listTopologies({ sessions }: Application): Promise<readonly TopologyInSession[]> {
+export async function listTopologies({
+  engineSessions: sessions,
+}: Application): Promise<readonly TopologyInSession[]> {
   await relistAllEngines(sessions);
   await Promise.all(
     sessions.topologies.map(({ session, topology }) => session.monitor.queryNodes(topology.id)),
@@ -40,26 +42,33 @@ export async function prepareTopologyForChange(
   app: Application,
   nameOrId: string | undefined,
   operation: OperationContext,
-  onRemark: (remark: Text) => void = (remark) => operation.step(remark),
+  onRemark: (remark: Text) => void = (remark) => operation.reportStep(remark),
 ): Promise<TopologySnapshot> {
   const id = await findTopologyId(app, nameOrId);
-  await undoLeftoverChangesIfAny(app.forEngineHosting(id), id, onRemark);
-  for (const remark of await app.features.undoInterruptedDrills(app.forEngineHosting(id), id, operation))
+  await undoLeftoverChangesIfAny(app.contextForEngineOf(id), id, onRemark);
+  for (const remark of await app.featureHooks.undoInterruptedDrills(
+    app.contextForEngineOf(id),
+    id,
+    operation,
+  ))
     onRemark(remark);
   return queryTopology(app, id);
 }
 
 /** Queries the nodes of a topology that is listed already. @throws Failure */
 export const queryTopology = (app: Application, id: string): Promise<TopologySnapshot> =>
-  app.forEngineHosting(id).monitor.query(id);
+  app.contextForEngineOf(id).monitor.queryNodesOrThrow(id);
 
 /** A warning that the list may be incomplete; undefined if all containers have been examined. */
-export const unfinishedDiscoveryWarning = ({ all }: Application['sessions']): Text | undefined =>
+export const unfinishedDiscoveryWarning = ({ all }: Application['engineSessions']): Text | undefined =>
   all.some(({ monitor }) => monitor.discovery.isExamining)
     ? text('Some containers could not be examined in time, so topologies may be missing. Try again.')
     : undefined;
 
-async function findTopologyId({ sessions }: Application, nameOrId: string | undefined): Promise<string> {
+async function findTopologyId(
+  { engineSessions: sessions }: Application,
+  nameOrId: string | undefined,
+): Promise<string> {
   await relistAllEngines(sessions);
   const locations = sessions.topologies;
   const match =
@@ -107,7 +116,7 @@ export class NodeInsteadOfTopologyFailure extends Failure {
   }
 }
 
-const findOwningTopologies = (sessions: Application['sessions'], nodeName: string): OwningTopology[] =>
+const findOwningTopologies = (sessions: Application['engineSessions'], nodeName: string): OwningTopology[] =>
   sessions.topologies.flatMap(({ topology }) => {
     if (findNodesByName(topology.nodes, nodeName).length === 0) return [];
     const { id, name } = topology;
@@ -119,7 +128,7 @@ const findOwningTopologies = (sessions: Application['sessions'], nodeName: strin
  * to be the only one.
  */
 function nodeInsteadOfTopologyFailure(
-  sessions: Application['sessions'],
+  sessions: Application['engineSessions'],
   nameOrId: string,
 ): NodeInsteadOfTopologyFailure | undefined {
   const [owner, ...others] = findOwningTopologies(sessions, nameOrId);
@@ -130,7 +139,7 @@ function nodeInsteadOfTopologyFailure(
 
 /** Looks a name up as that of a node, also if a topology has it. @throws Failure if no engine can be reached */
 export async function lookUpAsNodeName(
-  { sessions }: Application,
+  { engineSessions: sessions }: Application,
   nameOrId: string,
 ): Promise<NodeInsteadOfTopologyFailure | undefined> {
   await relistAllEngines(sessions);
@@ -138,13 +147,16 @@ export async function lookUpAsNodeName(
 }
 
 /** @throws Failure if no engine can be reached */
-export async function hasTopology({ sessions }: Application, nameOrId: string): Promise<boolean> {
+export async function hasTopology(
+  { engineSessions: sessions }: Application,
+  nameOrId: string,
+): Promise<boolean> {
   await relistAllEngines(sessions);
   return findListedTopology(sessions, nameOrId) !== undefined;
 }
 
 /** Why no topology has this name, which may be that of a container. */
-export function unknownTopologyFailure(sessions: Application['sessions'], nameOrId: string): Failure {
+export function unknownTopologyFailure(sessions: Application['engineSessions'], nameOrId: string): Failure {
   const topologies = sessions.topologies.map(({ topology }) => topology);
   // Service names do not count here: a stopped container "redis" wins over another project's service "redis".
   const owner = topologies.find(({ nodes }) =>

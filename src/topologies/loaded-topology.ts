@@ -1,7 +1,7 @@
 import type { Application } from '../core/application';
-import { isLoadingData } from '../core/model/answers/node-answers';
 import type { GuardedTopologyAction } from '../core/model/conditions';
 import type { OperationContext } from '../core/model/operation-context';
+import { isLoadingData } from '../core/model/poll-results/poll-results';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { findNodeByName } from '../core/model/topology';
 import { loadingNodesBlocking, waitForNodesToLoad } from './nodes/await-loading';
@@ -26,7 +26,7 @@ export async function waitForLoadedTopology(
           (node) => isLoadingData(node) && node !== findNodeByName(topology, exceptNodeName),
         );
   return waitForNodesToLoad(
-    { monitor: app.forEngineHosting(topology.id).monitor, topology, operation },
+    { monitor: app.contextForEngineOf(topology.id).monitor, topology, operation },
     loadingNodes,
   );
 }

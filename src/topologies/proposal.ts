@@ -8,12 +8,12 @@ export interface Confirmation {
   /** The consequences, one sentence each. */
   readonly remarks: readonly Text[];
   /** The steps that will be done, line by line. */
-  readonly lines: readonly Text[];
+  readonly stepLines: readonly Text[];
   /**
    * The text that a dialog shows until the user asks for details: a sentence or two, and every loss. By default, the
    * remarks.
    */
-  readonly brief?: readonly Text[];
+  readonly disruptionSummary?: readonly Text[];
 }
 
 /** Leaves out the remarks that have the template of a routine one. Whatever a plan adds later thus stays visible. */
@@ -29,7 +29,7 @@ export interface Proposal<Result> extends Confirmation {
    * The checks of the servers with which `run` begins. They change nothing, but take too long for every plan.
    * @throws LossNotAcceptedFailure, Failure, Cancelled
    */
-  check?(operation: OperationContext): Promise<unknown>;
+  runPreflightChecks?(operation: OperationContext): Promise<unknown>;
   /** @param reportProgress gets updates that are too frequent for a log. @throws Failure, Cancelled */
   run(operation: OperationContext, reportProgress?: (line: Text) => void): Promise<Result>;
 }
@@ -40,7 +40,7 @@ export async function predictLoss(
   operation: OperationContext,
 ): Promise<Text | undefined> {
   try {
-    await proposal.check?.({ ...operation, acceptLoss: false });
+    await proposal.runPreflightChecks?.({ ...operation, acceptLoss: false });
     return undefined;
   } catch (error) {
     if (error instanceof LossNotAcceptedFailure) return error.what;

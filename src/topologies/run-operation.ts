@@ -61,7 +61,7 @@ async function runStages<O extends OperationContext, T>(
 /** @throws Failure if the topology's state, such as a partition, forbids the change */
 function assertChangeAllowed(run: OperationRun): void {
   const {
-    effects,
+    intendedEffects: effects,
     leavesNoUserChanges,
     isAllowedDuringPartition = leavesNoUserChanges || effects?.removesAll,
   } = run.options;
@@ -76,7 +76,12 @@ async function runWithEffectsShown<O extends OperationContext, T>(
   action: (operation: O) => Promise<T>,
 ): Promise<T> {
   const { app, topology } = run;
-  const { progressTitle, effects, leavesNoUserChanges, hasSucceeded = () => true } = run.options;
+  const {
+    progressTitle,
+    intendedEffects: effects,
+    leavesNoUserChanges,
+    hasSucceeded = () => true,
+  } = run.options;
   const endOperation =
     effects && app.monitor.store.runningOperations.begin(topology.id, progressTitle, effects);
   const endAsFailed = (): void => endOperation?.(false);

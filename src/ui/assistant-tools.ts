@@ -22,15 +22,15 @@ import { escapeMarkdown } from './core/tree/topology-rows';
  * @throws Failure if there is no such engine, or none is responding
  */
 export async function contextForToolInput(context: CommandContext, input: unknown): Promise<CommandContext> {
-  const { sessions } = context;
+  const { engineSessions: sessions } = context;
   if (typeof input !== 'object' || input === null) return context;
   if ('engine' in input && typeof input.engine === 'string')
-    return context.forEngineHosting(requireEngineSession(sessions, input.engine).id);
+    return context.contextForEngineOf(requireEngineSession(sessions, input.engine).id);
   if (!sessions.hasSeveralEngines || !('topology' in input) || typeof input.topology !== 'string')
     return context;
   // If no engine has the topology, the tool itself reports that.
   const match = await findAndQueryTopology(sessions, input.topology);
-  return match ? context.forEngineHosting(match.topology.id) : context;
+  return match ? context.contextForEngineOf(match.topology.id) : context;
 }
 
 /**
@@ -83,7 +83,7 @@ export function lazyLanguageModelTool(
         try {
           const tool = await loadTool();
           const engineContext = await contextForToolInput(context, input);
-          const operation = { signal: abortController.signal, step: () => {} };
+          const operation = { signal: abortController.signal, reportStep: () => {} };
           const reply = await tool.invoke(engineContext, input, { operation, resolveKeyConflict });
           return new LanguageModelToolResult([new LanguageModelTextPart(reply)]);
         } finally {
@@ -94,7 +94,7 @@ export function lazyLanguageModelTool(
 }
 
 /** The confirmation: what the plan means, followed by what it does. */
-function confirmationMessage({ remarks, lines }: Confirmation): MarkdownString {
+function confirmationMessage({ remarks, stepLines: lines }: Confirmation): MarkdownString {
   const message = new MarkdownString();
   for (const remark of remarks) message.appendMarkdown(`${escapeMarkdown(localize(remark))}\n\n`);
   return message.appendCodeblock(lines.map(localize).join('\n'));

@@ -15,4 +15,4 @@ export { runPageCall } from './dashboard/page-calls';
 export { askToResolveKeyConflict } from './diagnosis/repair';
 export { undoInterruptedDrills } from './drills/drill';
 export { runTopologyFileTask } from './topologies/topology-file-commands';
-export { undoAllLeftChanges } from './topologies/undo-left-changes';
+export { undoAllLeftoverChanges } from './topologies/undo-left-changes';

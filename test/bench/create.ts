@@ -4,7 +4,7 @@ import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
 import { defaultSpec, type TopologyShape } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
@@ -25,7 +25,7 @@ const GOALS: readonly [shape: TopologyShape, size: string, ratio: number][] = [
 
 /** From the first engine call to proven readiness, image present; ours and the script's in turn, in one run. */
 export async function run(say: Say): Promise<BenchResult> {
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
@@ -50,7 +50,7 @@ async function compare(
   say: Say,
 ): Promise<BenchRow> {
   const engine = await monitor.connect();
-  const operation: OperationContext = { signal: new AbortController().signal, step() {} };
+  const operation: OperationContext = { signal: new AbortController().signal, reportStep() {} };
   // Far from the ports that people and other tests use.
   const wish = {
     ...defaultSpec(shape, uniqueName(`bench-${shape}`), image),

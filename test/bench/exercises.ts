@@ -3,7 +3,7 @@ import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { NEVER_ABORTED } from '../../src/core/model/operation-context';
 import type { Spec } from '../../src/core/model/spec';
-import { createHeadlessApplication, createMonitor } from '../../src/features';
+import { createEngineMonitor, createHeadlessApplication } from '../../src/features';
 import { BUNDLED_EXERCISES } from '../../src/learn/exercises/course';
 import { specForExercise, startExercise } from '../../src/learn/exercises/exercise';
 import { setUpTopology, withFreePorts } from '../../src/topologies/create/create';
@@ -18,8 +18,12 @@ const GOAL_MS = 5000;
 /** Each exercise of the course until its first step is open, beside a plain creation of the same topology. */
 export async function run(say: Say): Promise<BenchResult> {
   const endpoint = () => resolveEngineEndpoint({ env: process.env, home: homedir() });
-  const app = createHeadlessApplication(createMonitor({ endpoint, log: silentLog }), 'a benchmark', '0');
-  const work = { signal: NEVER_ABORTED, step() {} };
+  const app = createHeadlessApplication(
+    createEngineMonitor({ endpoint, log: silentLog }),
+    'a benchmark',
+    '0',
+  );
+  const work = { signal: NEVER_ABORTED, reportStep() {} };
   const rows: BenchRow[] = [];
   try {
     for (const [what, plan] of Object.entries(BUNDLED_EXERCISES)) {

@@ -84,7 +84,7 @@ function lineOf(p: ClusterPeer, me: boolean): string {
 
 function parsing(): number {
   const [first] = thousandNodes().nodes;
-  const view = first?.answer.kind === 'data' ? first.answer.cluster : undefined;
+  const view = first?.pollResult.kind === 'data' ? first.pollResult.cluster : undefined;
   const took = Array.from({ length: PARSES }, (_, configEpoch) => {
     // Every line differs from the last time, because the parser caches replies and lines.
     const reply = (view?.peers ?? [])
@@ -126,7 +126,7 @@ const updatingConsole = (pages: Pages): Promise<number> =>
     const entry = { revision: 0, by: 'user', node: 'orders-7000', line: 'KEYS *', state: 'done', reply };
     const entries = Array.from({ length: MAX_CONSOLE_ENTRIES }, (_, at) => ({ ...entry, id: `${at}`, at }));
     await page.locator('#console-input').focus();
-    await send({ kind: 'console', modes: {}, entries });
+    await send({ kind: 'console', promptSuffixByNode: {}, entries });
     await page
       .locator('.console-log li')
       .nth(MAX_CONSOLE_ENTRIES - 1)

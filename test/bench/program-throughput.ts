@@ -6,7 +6,7 @@ import { silentLog } from '../../src/core/model/log';
 import { parseInfo } from '../../src/core/model/parse/info';
 import { defaultSpec } from '../../src/core/model/spec';
 import { ProgramObserver } from '../../src/drills/programs/observe-programs';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
@@ -33,8 +33,8 @@ const median = (values: readonly number[]): number =>
 export async function run(say: Say): Promise<BenchResult> {
   await ensureStockClients();
   const endpoint = () => resolveEngineEndpoint({ env: process.env, home: homedir() });
-  const monitor = createMonitor({ endpoint, log: silentLog });
-  const work = { signal: new AbortController().signal, step() {} };
+  const monitor = createEngineMonitor({ endpoint, log: silentLog });
+  const work = { signal: new AbortController().signal, reportStep() {} };
   const wish = {
     ...defaultSpec('replication', uniqueName('bench-throughput'), 'redis:8.6'),
     replicas: 0,

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import type { Say } from '../lab/say';
 import { againstBare } from './reshard/against-bare';
@@ -25,7 +25,7 @@ export async function run(say: Say): Promise<BenchResult> {
     wanted.includes(name) || !all.some((other) => wanted.includes(other));
   const parts = ['cli', 'load', 'bare', 'kill'];
   const keysPerSlot = Number(wanted.find((w) => /^\d+$/.test(w)) ?? KEYS_PER_SLOT);
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

@@ -5,7 +5,7 @@ import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import type { TopologyShape } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';
@@ -26,7 +26,7 @@ const PROGRAM = ['-p', 'Date.now()'];
  */
 export async function run(say: Say): Promise<BenchResult> {
   await execute(process.execPath, ['scripts/build-npm.mjs'], { cwd: projectDir });
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

@@ -12,7 +12,7 @@ import type { OperationContext } from '../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import { type ClusterSpec, defaultSpec } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
@@ -37,7 +37,7 @@ const WATCHED_MS = 60_000;
 
 const execute = promisify(execFile);
 const script = fileURLToPath(new URL('swarm/by-hand.sh', import.meta.url));
-const work: OperationContext = { signal: new AbortController().signal, step() {} };
+const work: OperationContext = { signal: new AbortController().signal, reportStep() {} };
 
 /**
  * Clusters on three engines that form a Swarm: the creation of the usual one beside that by hand, and what larger ones
@@ -50,7 +50,7 @@ export async function run(say: Say): Promise<BenchResult> {
   // The process that watches finds the machines there, too.
   process.env.DOCKER_CONFIG = config;
   const endpoint = () => resolveEngineEndpoint({ setting: ENGINE, env: process.env, home: homedir() });
-  const monitor = createMonitor({ endpoint, log: silentLog });
+  const monitor = createEngineMonitor({ endpoint, log: silentLog });
   try {
     for (const { host } of swarm.machines) await copyImage(IMAGE, host);
     await swarm.addContexts(config);
@@ -146,7 +146,7 @@ async function allAnswering(monitor: EngineMonitor, id: string, say: Say): Promi
   for (;;) {
     const topology = await monitor.queryNodes(id);
     if (!topology) throw new Error('the topology is gone');
-    const silent = topology.nodes.filter(({ answer }) => answer.kind !== 'data').length;
+    const silent = topology.nodes.filter(({ pollResult }) => pollResult.kind !== 'data').length;
     const seconds = (performance.now() - began) / 1000;
     say(`${silent} nodes do not answer after ${seconds.toFixed(0)} s, load ${loadavg()[0]?.toFixed(0)}`);
     if (silent === 0) return topology;

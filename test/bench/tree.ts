@@ -69,7 +69,7 @@ async function delayOfKill(
   loops: number,
 ): Promise<number> {
   await healthyRow(workbench, name).waitFor();
-  const master = (await testbed.look(name)).nodes.find(({ intended }) => intended === 'master');
+  const master = (await testbed.look(name)).nodes.find(({ intendedRole: intended }) => intended === 'master');
   if (!master?.container) throw new Error(`${name} has no master`);
   const { id } = master.container;
   const docker = (command: string) => runProgram('docker', [command, id], { timeoutMs: 60_000 });

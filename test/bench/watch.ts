@@ -4,7 +4,7 @@ import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { type ClusterSpec, defaultSpec } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
@@ -44,7 +44,7 @@ const SIZES: readonly Size[] = [
  * version, with its dependencies installed, which then watches at the same time; the servers' share is not measured then.
  */
 export async function run(say: Say): Promise<BenchResult> {
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
@@ -67,7 +67,7 @@ export async function run(say: Say): Promise<BenchResult> {
 async function measure(monitor: EngineMonitor, size: Size, say: Say): Promise<BenchRow[]> {
   const { masters, runs, hostGoal } = size;
   const serverGoal = PEER ? undefined : size.serverGoal;
-  const work = { signal: new AbortController().signal, step() {} };
+  const work = { signal: new AbortController().signal, reportStep() {} };
   const nodes = `${masters * 2} nodes`;
   const wish: ClusterSpec = {
     ...(defaultSpec('cluster', uniqueName(`bench-watch-${masters}`), IMAGE) as ClusterSpec),

@@ -127,7 +127,10 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
     await ensureImages([image], () => {});
     const port = await freePort();
     const command = [`exec redis-server --port ${port} --save ''`];
-    const id = await lab.container('server', command, { image, publish: [{ port, hostIp: '127.0.0.1' }] });
+    const id = await lab.container('server', command, {
+      image,
+      publishedPorts: [{ port, hostIp: '127.0.0.1' }],
+    });
     await startContainer(lab.engine, id);
     const ping = ['redis-cli', '-p', String(port), 'PING'];
     await expect.poll(async () => (await execInContainer(lab.engine, id, ping)).stdout).toBe('PONG\n');

@@ -68,7 +68,8 @@ test('ten minutes on healthy topologies of every version: nothing is found', {
 });
 
 /** Whether a node has answered within the last seconds. */
-const isFresh = ({ answer }: NodeSnapshot): boolean => 'at' in answer && Date.now() - answer.at < 5000;
+const isFresh = ({ pollResult }: NodeSnapshot): boolean =>
+  'at' in pollResult && Date.now() - pollResult.at < 5000;
 
 /** Writes to every master, as long as it is wanted. @returns how many writes were taken */
 async function write(id: string, wanted: { readonly on: boolean }): Promise<number> {

@@ -17,7 +17,7 @@ describe('activation', () => {
     await files.shows('compose.yaml:6 master-address');
     await closeEditors();
     const { monitor } = await activated();
-    assert.equal(monitor.store.engine.kind, 'idle');
+    assert.equal(monitor.store.engineStatus.kind, 'idle');
   });
 
   it('registers exactly the commands of the manifest', async () => {

@@ -73,7 +73,7 @@ describe('the assistant’s tools', function () {
     assert.match(said, new RegExp(`^${name} is ready: ${name}-\\d+ on 127.0.0.1:\\d+, `));
     assert.match(said, /log in as the user app\. .* TLS connections only/);
     const { id = '' } = api.monitor.store.topologies.find((one) => one.name === name) ?? {};
-    const { users } = await api.monitor.credentials.secretsOf(id);
+    const { userPasswords: users } = await api.monitor.credentials.secretsOf(id);
     assert.ok(users);
     for (const secret of Object.values(users)) assert.ok(!`${said}${asked.message}`.includes(secret));
     const rows = JSON.parse(await call('list')) as { name: string; id: string; health: string }[];
@@ -102,7 +102,7 @@ describe('the assistant’s tools', function () {
     assert.match(asked.message, /No acknowledged write is lost/);
     assert.match(await call('failOver', { topology: id, node: replica.name }), /is now master/);
     assert.ok(masters(id).some((n) => n.id === replica.id));
-    assert.ok(api.context.activity.latest(id, 20).some((e) => /is now master/.test(e.what.key)));
+    assert.ok(api.context.activity.latestEntries(id, 20).some((e) => /is now master/.test(e.what.key)));
 
     const taker = masters(id).find((n) => n.id !== replica.id);
     assert.ok(taker);
@@ -132,7 +132,7 @@ describe('the assistant’s tools', function () {
 
   it('repair a finding with the commands that the confirmation showed @long', async () => {
     const id = await mine.make('replication', 'assist');
-    const replica = nodes(id).find((n) => n.intended === 'replica');
+    const replica = nodes(id).find((n) => n.intendedRole === 'replica');
     assert.ok(replica);
     await (await api.monitor.connectionTo(replica.id)).run(['CONFIG', 'SET', 'replica-read-only', 'no']);
     const read = await call('read', { topology: id });

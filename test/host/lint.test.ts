@@ -272,14 +272,14 @@ describe('the linter', () => {
       it('starts no process in an untrusted workspace, and still fixes', async () => {
         // The editor of these tests trusts every workspace.
         const { context } = await activated();
-        const { isTrusted } = context;
-        context.isTrusted = () => false;
+        const { isWorkspaceTrusted: isTrusted } = context;
+        context.isWorkspaceTrusted = () => false;
         try {
           const { files, document } = await openBroken();
           await files.choose('Fix all');
           assert.deepEqual([wasStarted(), document.getText()], [false, FIXED]);
         } finally {
-          Object.assign(context, { isTrusted });
+          Object.assign(context, { isWorkspaceTrusted: isTrusted });
         }
       });
     });

@@ -9,7 +9,7 @@ import { uniqueName } from '../lab/run-record';
 import { eventually } from './eventually';
 import { activated } from './extension';
 
-const work: OperationContext = { signal: new AbortController().signal, step: () => {} };
+const work: OperationContext = { signal: new AbortController().signal, reportStep: () => {} };
 const name = uniqueName('logs');
 
 /** What the output channel of a node shows; it is a document to the editor. */
@@ -32,7 +32,7 @@ describe("a node's log", function () {
   });
 
   it('is followed, over a restart too @long', async () => {
-    const node = api.monitor.store.get(id)?.nodes.find((one) => one.intended === 'replica');
+    const node = api.monitor.store.get(id)?.nodes.find((one) => one.intendedRole === 'replica');
     assert.ok(node);
     const says = (what: string, times = 1) =>
       eventually(`the log says ${what}`, () => shown().split(what).length > times, { instead: shown });

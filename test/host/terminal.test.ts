@@ -17,7 +17,7 @@ import { RedisCliTerminal } from '../../src/ui/topologies/redis-cli-terminal';
 import { eventually } from './eventually';
 import { activated } from './extension';
 
-const work: OperationContext = { signal: new AbortController().signal, step: () => {} };
+const work: OperationContext = { signal: new AbortController().signal, reportStep: () => {} };
 
 /** As the editor's terminal does when a program that started before its size was set asks where the cursor is. */
 function reportCursor(terminal: RedisCliTerminal, data: string): void {

@@ -6,7 +6,7 @@ import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import { uniqueName } from '../lab/run-record';
 
-const work: OperationContext = { signal: new AbortController().signal, step: () => {} };
+const work: OperationContext = { signal: new AbortController().signal, reportStep: () => {} };
 
 /** Topologies of one suite: made with the extension's own code in the running host, removed at its end. */
 export class Topologies {

@@ -4,7 +4,7 @@ import { findRowsThatGainedChildren, treeDifference } from '../../src/ui/core/tr
 
 const row = (id: string, description: string, ...children: TreeRow[]): TreeRow => ({
   id,
-  view: {
+  appearance: {
     label: id,
     description,
     level: 'ok',

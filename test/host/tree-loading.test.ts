@@ -19,7 +19,7 @@ describe('while VS Code is loading the tree', function () {
   afterEach(() => topologies.removeAll());
 
   const isWithin = (topology: string, id: unknown): boolean =>
-    typeof id === 'string' && (id === topology || isWithin(topology, api.view.tree.getParent(id)));
+    typeof id === 'string' && (id === topology || isWithin(topology, api.view.dataProvider.getParent(id)));
 
   /**
    * Extensions cannot ask whether a row is expanded, but the keyboard only reaches rows that are shown.
@@ -40,7 +40,7 @@ describe('while VS Code is loading the tree', function () {
 
   /** Runs `meanwhile` before VS Code's next request for a row's children is answered, as if the request were slow. */
   function delayChildrenOf(parent: string, meanwhile: () => Promise<unknown>): Promise<unknown> {
-    const { tree } = api.view;
+    const { dataProvider: tree } = api.view;
     const original = tree.getChildren;
     return new Promise((resolve) => {
       const getChildren = (id?: string) => {
@@ -57,9 +57,9 @@ describe('while VS Code is loading the tree', function () {
   it('a replica that is promoted stays selected @long', async () => {
     const { view, monitor } = api;
     const topology = await topologies.make('replication', 'selection');
-    const master = await eventually('the master’s row', () => view.tree.getChildren(topology)[0]);
-    await eventually('the replicas’ rows', () => view.tree.getChildren(master).length === 2);
-    const [promoted, other] = view.tree.getChildren(master);
+    const master = await eventually('the master’s row', () => view.dataProvider.getChildren(topology)[0]);
+    await eventually('the replicas’ rows', () => view.dataProvider.getChildren(master).length === 2);
+    const [promoted, other] = view.dataProvider.getChildren(master);
     assert.ok(promoted && other);
     const isSelected = () => view.selection.includes(promoted);
     await view.reveal(promoted);
@@ -67,7 +67,7 @@ describe('while VS Code is loading the tree', function () {
 
     await commands.executeCommand('redisTopologyLab.stop', other);
     await (await monitor.connectionTo(promoted)).run(['REPLICAOF', 'NO', 'ONE']);
-    await eventually('the row has moved', () => view.tree.getParent(promoted) === topology);
+    await eventually('the row has moved', () => view.dataProvider.getParent(promoted) === topology);
 
     await eventually('the new master is selected', isSelected);
   });
@@ -75,10 +75,10 @@ describe('while VS Code is loading the tree', function () {
   it('a row that the user expands stays expanded @long', async () => {
     const { view } = api;
     const topology = await topologies.make('sentinel', 'expansion');
-    await eventually('the rows', () => view.tree.getChildren(topology).length === 2);
-    const [master, sentinels] = view.tree.getChildren(topology);
+    await eventually('the rows', () => view.dataProvider.getChildren(topology).length === 2);
+    const [master, sentinels] = view.dataProvider.getChildren(topology);
     assert.ok(master && sentinels);
-    const replica = await eventually('a replica’s row', () => view.tree.getChildren(master)[0]);
+    const replica = await eventually('a replica’s row', () => view.dataProvider.getChildren(master)[0]);
     await commands.executeCommand('redisTopologyLab.topologies.focus');
     await eventually('the sentinels are the last row', async () =>
       (await selectLastRow(topology)).includes(sentinels),
@@ -91,7 +91,7 @@ describe('while VS Code is loading the tree', function () {
 
     // Until VS Code has finished loading, the row is expanded either way, but has no children.
     await eventually('a sentinel is the last row', async () =>
-      (await selectLastRow(topology)).some((id) => view.tree.getParent(id) === sentinels),
+      (await selectLastRow(topology)).some((id) => view.dataProvider.getParent(id) === sentinels),
     );
   });
 });

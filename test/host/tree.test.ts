@@ -10,15 +10,15 @@ import { eventually } from './eventually';
 import { activated } from './extension';
 
 const name = uniqueName('host');
-const work: OperationContext = { signal: new AbortController().signal, step: () => {} };
+const work: OperationContext = { signal: new AbortController().signal, reportStep: () => {} };
 
 describe('the tree', function () {
   this.timeout(60_000);
   let api: TestApi;
   let id: string;
 
-  const rows = (under?: string) => api.view.tree.getChildren(under);
-  const row = (rowId: string): TreeItem => api.view.tree.getTreeItem(rowId);
+  const rows = (under?: string) => api.view.dataProvider.getChildren(under);
+  const row = (rowId: string): TreeItem => api.view.dataProvider.getTreeItem(rowId);
   /** All row ids of the topology, as drawn from top to bottom. */
   const outline = (under = id): string[] => [under, ...rows(under).flatMap((child) => outline(child))];
   const icon = (rowId: string) => {
@@ -30,7 +30,7 @@ describe('the tree', function () {
       instead: () => `but ${icon(rowId)}: ${row(rowId).description}`,
     });
   const replica = () =>
-    `${id}/${api.monitor.store.get(id)?.nodes.find((n) => n.intended === 'replica')?.name}`;
+    `${id}/${api.monitor.store.get(id)?.nodes.find((n) => n.intendedRole === 'replica')?.name}`;
 
   before(async () => {
     api = await activated();
@@ -71,7 +71,7 @@ describe('the tree', function () {
   });
 
   it('tells in a tooltip where a node runs', () => {
-    const { tooltip } = api.view.tree.resolveTreeItem(row(replica()), replica());
+    const { tooltip } = api.view.dataProvider.resolveTreeItem(row(replica()), replica());
     const told = typeof tooltip === 'object' ? tooltip.value : '';
     for (const one of ['Container id', 'Container address', 'Published port', 'redis\\:8\\.0', 'Server']) {
       assert.ok(told.includes(one), `${one} is missing in ${told}`);
@@ -114,7 +114,7 @@ describe('the tree', function () {
 
   it('fires at most five change events a second', async () => {
     let fired = 0;
-    const listening = api.view.tree.onDidChangeTreeData(() => fired++);
+    const listening = api.view.dataProvider.onDidChangeTreeData(() => fired++);
     await new Promise((done) => setTimeout(done, 2000));
     listening.dispose();
     assert.ok(fired <= 10, `${fired} changes in 2 s`);

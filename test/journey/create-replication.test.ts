@@ -39,7 +39,7 @@ journey(
     const dashboard = await Dashboard.shown(workbench, name);
     await dashboard.health('2 of 2 replicas in sync').waitFor();
     for (const node of (await testbed.look(name)).nodes) {
-      await dashboard.row(node.name, node.intended === 'master' ? 'master' : 'in sync').click();
+      await dashboard.row(node.name, node.intendedRole === 'master' ? 'master' : 'in sync').click();
       const details = dashboard.frame.locator('.side-panel').filter({ hasText: node.name });
       await details.filter({ hasText: `127.0.0.1:${node.container?.publishedPort}` }).waitFor();
       await details.filter({ hasText: `${node.container?.ip}:${node.port}` }).waitFor();

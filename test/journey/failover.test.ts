@@ -13,7 +13,7 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await openSentinels(workbench, name);
   const dashboard = await Dashboard.open(workbench, name);
   await dashboard.health('3 of 3 sentinels agree').waitFor();
-  const [old, ...others] = nodes.filter((node) => node.intended !== 'sentinel');
+  const [old, ...others] = nodes.filter((node) => node.intendedRole !== 'sentinel');
   if (!old) throw new Error('no master');
   const cardWith = (mark: string) => dashboard.frame.locator(`.shape .node:has(${mark}) .name`);
   const input = dashboard.frame.locator('#console-input');

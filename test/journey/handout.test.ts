@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { BuiltInExerciseStepId } from '../../src/core/stored/built-in-steps';
 import { localizedStringToText } from '../../src/core/stored/exercise-plan';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../src/learn/exercises/plan-of';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';
@@ -14,7 +14,7 @@ import { journey } from './journey';
 import { Learner, settings } from './learner';
 
 function reach(learner: Learner, builtIn: BuiltInExerciseStepId): Promise<void> {
-  const steps = Object.values(WIRING_EXERCISE_BY_SHAPE).flatMap((plan) => plan.steps);
+  const steps = Object.values(SETUP_EXERCISE_BY_SHAPE).flatMap((plan) => plan.steps);
   const step = steps.find(({ check }) => check?.some((one) => 'builtIn' in one && one.builtIn === builtIn));
   return learner.reach(localizedStringToText(step?.title ?? '').chinese ?? '');
 }

@@ -14,7 +14,7 @@ journey(
     await seeRow(workbench, name, 'healthy');
     const dashboard = await Dashboard.open(workbench, name);
     await dashboard.health('2 of 2 replicas in sync').waitFor();
-    const replica = nodes.find((node) => node.intended === 'replica')?.name ?? '';
+    const replica = nodes.find((node) => node.intendedRole === 'replica')?.name ?? '';
     const row = rowOf(workbench, replica);
 
     expect(await workbench.offeredOn(row)).not.toContain('Start Node');

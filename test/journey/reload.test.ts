@@ -57,7 +57,7 @@ journey(
     expect((await rowsOf(workbench, name)).length).toBeGreaterThanOrEqual(4);
 
     // A replica that becomes master is expanded, and stays selected.
-    const sentinel = nodes.find((node) => node.intended === 'sentinel');
+    const sentinel = nodes.find((node) => node.intendedRole === 'sentinel');
     if (!sentinel) throw new Error('no sentinel');
     await rowOf(workbench, replica).click();
     await testbed.run(sentinel, 'SENTINEL', 'FAILOVER', name);

@@ -33,7 +33,7 @@ journey(
     await seeRow(workbench, name, /Cluster: 4 masters, 4 replicas, healthy/);
     await picture('4-grown');
 
-    const gone = nodes.find((n) => n.intended === 'master');
+    const gone = nodes.find((n) => n.intendedRole === 'master');
     if (!gone) throw new Error('no master');
     await workbench.chooseFromMenu(dashboard.drawn(gone.name), 'More', 'Remove Node…');
     await workbench.quickInput.step(`Remove ${gone.name}`);

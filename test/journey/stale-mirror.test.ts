@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { requireTopologyExists } from '../../src/core/model/failure';
 import { silentLog } from '../../src/core/model/log';
-import { createMonitor } from '../../src/features';
+import { createEngineMonitor } from '../../src/features';
 import { copyImage } from '../lab/engines/docker-at';
 import { LocalRegistry } from '../lab/engines/registry';
 import { STALE_MIRROR, startWithStaleMirror } from '../lab/engines/stale-mirror';
@@ -32,7 +32,7 @@ afterAll(async () => {
 
 async function look(name: string) {
   const endpoint = () => resolveEngineEndpoint({ setting: engine.host, env: {}, home: '' });
-  const monitor = createMonitor({ endpoint, log: silentLog });
+  const monitor = createEngineMonitor({ endpoint, log: silentLog });
   try {
     await monitor.connect();
     return requireTopologyExists(monitor.store.topologies.find((one) => one.name === name));

@@ -89,7 +89,7 @@ export class Testbed {
 
   /** The names of a topology's backups, unfinished ones included. */
   async savedOf(topology: string): Promise<string[]> {
-    const { saved: backups, unfinished } = await listBackups(await this.#fixture.engine());
+    const { completed: backups, unfinished } = await listBackups(await this.#fixture.engine());
     const names = backups.filter((backup) => backup.topology.name === topology).map((backup) => backup.name);
     return [...names, ...unfinished.filter((one) => one.topology === topology).map((one) => one.name)];
   }
@@ -102,7 +102,7 @@ export class Testbed {
         if (!before.has(id)) await removeTopologyResources(engine, id);
       await removeResults(engine, `${name}-`);
     }
-    const { saved: backups } = await listBackups(engine);
+    const { completed: backups } = await listBackups(engine);
     for (const { id, topology } of backups)
       if (this.#names.has(topology.name)) await deleteBackup(engine, id);
     await this.#fixture.dispose();

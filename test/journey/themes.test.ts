@@ -40,7 +40,7 @@ journey(
     const refused = offences(editor);
     const dashboard = await Dashboard.open(workbench, name);
     await dashboard.health('All 16384 slots').waitFor();
-    const stopped = nodes.find((node) => node.intended === 'replica')?.name ?? '';
+    const stopped = nodes.find((node) => node.intendedRole === 'replica')?.name ?? '';
     await dashboard.drawn(stopped).dispatchEvent('click');
     await dashboard.inSidePanel('Stop').click();
     await dashboard.row(stopped, 'stopped').waitFor();

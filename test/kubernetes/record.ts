@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Diagnostics } from '../../src/diagnosis/evidence/diagnostics';
 import { AddressMonitor } from '../../src/diagnosis/watch/address-monitor';
-import { findPods } from '../../src/diagnosis/watch/watch-pods';
+import { surveyPodServers } from '../../src/diagnosis/watch/watch-pods';
 import { work } from '../fixtures/fixture';
 import { projectDir } from '../lab/paths';
 import { testLog } from '../lab/test-log';
@@ -15,7 +15,10 @@ export async function record(ns: Namespace, name: string): Promise<void> {
   if (!process.env.LAB_RECORD) return;
   const monitor = new AddressMonitor({ log: testLog });
   const diagnostics = new Diagnostics(monitor);
-  const survey = await findPods({ monitor, operation: work() }, { namespace: ns.name, readsSecrets: true });
+  const survey = await surveyPodServers(
+    { monitor, operation: work() },
+    { namespace: ns.name, readsSecrets: true },
+  );
   monitor.watch(survey);
   const evidence: Record<string, unknown> = {};
   for (const { id } of monitor.store.topologies) {
@@ -30,7 +33,9 @@ export async function record(ns: Namespace, name: string): Promise<void> {
       pods: await list('pods'),
       services: await list('services'),
     },
-    answers: Object.fromEntries(survey.routes.map(({ candidate, answer }) => [candidate.name, answer])),
+    answers: Object.fromEntries(
+      survey.polledAddresses.map(({ candidate, pollResult }) => [candidate.name, pollResult]),
+    ),
     evidence,
   };
   diagnostics.dispose();

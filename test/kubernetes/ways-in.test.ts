@@ -114,7 +114,7 @@ test('after a login has failed, the next one waits for a refresh', async () => {
   vi.stubEnv('KUBECONFIG', ns.env.KUBECONFIG);
   const survey = new PodSurvey(
     { context, namespace: ns.name, readsSecrets: false },
-    { log: testLog, now: Date.now, onAnswer() {} },
+    { log: testLog, now: Date.now, onPollResult() {} },
   );
   onTestFinished(() => survey.dispose());
   try {

@@ -89,7 +89,7 @@ function formOf(said: readonly string[]): SettingSyntax {
     ? ['no', 'yes']
     : /one of the following: (.*)/.exec(why)?.[1]?.split(', ');
   const isNumber = /parsed into an integer|must be a memory/.test(why);
-  return { counts, ...(words && { words: words.sort() }), ...(isNumber && { isNumber }) };
+  return { valueCounts: counts, ...(words && { allowedWords: words.sort() }), ...(isNumber && { isNumber }) };
 }
 
 export function probeSettings(image: string, names: readonly string[]): Map<string, SettingSyntax> {
@@ -103,7 +103,7 @@ export function probeSettings(image: string, names: readonly string[]): Map<stri
     for (const [i, [name]] of pairs.entries()) said.get(name)?.push(replies[i] ?? '');
   };
   ask([...said.keys()], [0, 1, 2]);
-  const takesOne = (name: string): boolean => formOf(said.get(name) ?? []).counts.join() === '1';
+  const takesOne = (name: string): boolean => formOf(said.get(name) ?? []).valueCounts.join() === '1';
   ask(
     [...said.keys()].filter((name) => !takesOne(name)),
     Array.from({ length: OPEN_ENDED_VALUE_COUNT - 2 }, (_, i) => i + 3),
@@ -134,12 +134,13 @@ export const settingsOf = (image: string): Map<string, SettingSyntax> =>
 /** What any of the versions takes. */
 export function unite(forms: readonly SettingSyntax[]): SettingSyntax {
   const words =
-    forms.every((one) => one.words) && [...new Set(forms.flatMap((one) => one.words ?? []))].sort();
+    forms.every((one) => one.allowedWords) &&
+    [...new Set(forms.flatMap((one) => one.allowedWords ?? []))].sort();
   const ends = forms.flatMap(({ range = [] }) => range);
   return {
     ...(forms.every(({ range }) => range) && { range: [Math.min(...ends), Math.max(...ends)] }),
-    counts: [...new Set(forms.flatMap(({ counts }) => counts))].sort(),
-    ...(words && { words }),
+    valueCounts: [...new Set(forms.flatMap(({ valueCounts: counts }) => counts))].sort(),
+    ...(words && { allowedWords: words }),
     ...(forms.every(({ isNumber }) => isNumber) && { isNumber: true }),
   };
 }

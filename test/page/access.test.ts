@@ -46,7 +46,7 @@ for (const [theme, options] of taggedThemes) {
       expect(await violations(o), name).toEqual([]);
     }
     await o.show({ ...replication(), state: 'incomplete' });
-    await o.send({ kind: 'engine', trouble: text('The engine is not responding') });
+    await o.send({ kind: 'engine', engineError: text('The engine is not responding') });
     await o.page.locator('.shape .name').last().click();
     await sidePanel(o).getByText('More details').click();
     await button(sidePanel(o), 'Show Logs').click();
@@ -74,7 +74,7 @@ for (const [theme, options] of taggedThemes) {
     expect(await violations(o), 'migration').toEqual([]);
     for (const drill of [sentinelDrill, clusterDrill]) {
       await o.show(cluster(), {}, { activity: [...drills.slice(0, 2), drilled(drill)] });
-      await o.send({ kind: 'open', drill: drill.at });
+      await o.send({ kind: 'open', drillFaultAt: drill.at });
       await o.page.locator('summary').click();
       expect(await violations(o), `a drill of a ${drill.shape}`).toEqual([]);
     }

@@ -29,7 +29,7 @@ export interface Options {
   /** Messages embedded in the document. */
   readonly initialMessages?: readonly MessageToPage[];
   /** Whether the user has preferred the table before. */
-  readonly asTable?: boolean;
+  readonly showsNodeTable?: boolean;
   /** How the user has left the console before. */
   readonly consoleLayout?: ConsoleLayout;
 }
@@ -63,7 +63,7 @@ export interface Pages {
 export async function startPages(): Promise<Pages> {
   const bundle = await bundlePage();
   let origin = '';
-  const documents: Pick<Options, 'initialMessages' | 'asTable' | 'consoleLayout'>[] = [];
+  const documents: Pick<Options, 'initialMessages' | 'showsNodeTable' | 'consoleLayout'>[] = [];
   const server = createServer((request, response) => {
     const answer = (type: string, body: string) =>
       response.writeHead(200, { 'content-type': type }).end(body);
@@ -79,8 +79,8 @@ export async function startPages(): Promise<Pages> {
   return {
     bundle,
     open: (options) => {
-      const { lang = 'en', initialMessages, asTable, consoleLayout } = options ?? {};
-      const document = documents.push({ initialMessages, asTable, consoleLayout }) - 1;
+      const { lang = 'en', initialMessages, showsNodeTable: asTable, consoleLayout } = options ?? {};
+      const document = documents.push({ initialMessages, showsNodeTable: asTable, consoleLayout }) - 1;
       return openPage(tabs, origin, `${origin}/?lang=${lang}&document=${document}`, options);
     },
     close: async () => {

@@ -36,10 +36,14 @@ test('a fatal log line is shown as text, with its symptom beneath it and without
 test('of two masters, the figures are those of the one that the sentinels name', async () => {
   const o = await open();
   const before = sentinel();
-  const answer = before.nodes[0]?.answer;
+  const answer = before.nodes[0]?.pollResult;
   // The stale master was created first, so its place does not decide.
   await o.show(
-    withNode(before, 'sessions-6380', (node) => ({ ...node, index: -1, answer: answer ?? node.answer })),
+    withNode(before, 'sessions-6380', (node) => ({
+      ...node,
+      index: -1,
+      pollResult: answer ?? node.pollResult,
+    })),
   );
   expect(await headerWords(o)).toMatchObject({
     says: 'sessions-6379 is master, sessions-6380 will become a replica shortly',

@@ -96,7 +96,7 @@ test('Open Console follows the master if it was used on the master, and stays on
   ]) {
     const o = await openConsole(HEALTHY);
     await card(o, 'sessions-6380').click();
-    await o.send({ kind: 'open', console: `sessions/sessions-${opened}` });
+    await o.send({ kind: 'open', consoleNodeId: `sessions/sessions-${opened}` });
     expect(await prompt(o)).toBe(opened);
     await o.show(withRoles(1, 'master', 1));
     expect(await prompt(o)).toBe(afterwards);
@@ -109,7 +109,7 @@ test('exit folds the console away, and is not sent', async () => {
   await enter(o, ' Exit ');
   expect(await consoleCalls(o, 'run')).toEqual([]);
   expect(await o.page.locator('#console-input').count()).toBe(0);
-  await o.send({ kind: 'open', console: 'sessions/sessions-6379' });
+  await o.send({ kind: 'open', consoleNodeId: 'sessions/sessions-6379' });
   expect(await o.page.locator('#console-input').inputValue()).toBe('');
   await o.close();
 });
@@ -117,7 +117,7 @@ test('exit folds the console away, and is not sent', async () => {
 test('viewing the master’s details does not stop the console from following a failover', async () => {
   const o = await openConsole(HEALTHY);
   await card(o, 'sessions-6379').click();
-  await o.send({ kind: 'open', inspect: 'sessions/sessions-6379' });
+  await o.send({ kind: 'open', detailsNodeId: 'sessions/sessions-6379' });
   await o.show(REPLACED);
   expect(await prompt(o)).toBe('6380');
   await o.close();
@@ -142,11 +142,11 @@ test('the console does not switch nodes while either connection has its own data
     { 'sessions-6379': '(TX)' },
     { 'sessions-6380': '(AUTH)' },
   ]) {
-    await o.send({ kind: 'console', entries: [], modes });
+    await o.send({ kind: 'console', entries: [], promptSuffixByNode: modes });
     await o.show(REPLACED);
     expect(await prompt(o), JSON.stringify(modes)).toBe('6379');
   }
-  await o.send({ kind: 'console', entries: [], modes: {} });
+  await o.send({ kind: 'console', entries: [], promptSuffixByNode: {} });
   expect(await prompt(o)).toBe('6380');
   await o.close();
 });

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { myselfEntryOf } from '../../src/core/model/cluster-facts';
-import type { DataAnswer } from '../../src/core/model/snapshot';
+import type { DataPollResult } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
 import { type ConsoleEntry, warningNote } from '../../src/learn/console/entry';
 import type { PageSnapshot } from '../../src/protocol';
@@ -28,9 +28,13 @@ async function play(o: Opened, line: string, end?: Partial<ConsoleEntry>): Promi
     state: 'running',
     reply: [],
   };
-  await o.send({ kind: 'console', modes: {}, entries: [begun] });
+  await o.send({ kind: 'console', promptSuffixByNode: {}, entries: [begun] });
   if (end)
-    await o.send({ kind: 'console', modes: {}, entries: [{ ...begun, revision: 1, state: 'done', ...end }] });
+    await o.send({
+      kind: 'console',
+      promptSuffixByNode: {},
+      entries: [{ ...begun, revision: 1, state: 'done', ...end }],
+    });
 }
 
 const draft = ({ page }: Opened): Promise<string> => page.locator('#console-input').inputValue();
@@ -288,7 +292,7 @@ test(
   async () => {
     const o = await open();
     await o.show(cluster());
-    await o.send({ kind: 'open', console: 'orders/orders-7002' });
+    await o.send({ kind: 'open', consoleNodeId: 'orders/orders-7002' });
     await answer(o, 'replay', 'GET a');
     expect(await o.page.getByRole('textbox', { name: 'Command for orders-7002' }).inputValue()).toBe('GET a');
     await o.close();
@@ -355,7 +359,7 @@ test(
     const nodes = cluster().nodes.map(({ container, ...node }, i) => ({
       ...node,
       host: container?.ip,
-      answer: i === 2 ? ({ kind: 'notAsked', reason: 'outOfReach' } as const) : node.answer,
+      pollResult: i === 2 ? ({ kind: 'notAsked', reason: 'outOfReach' } as const) : node.pollResult,
     }));
     await o.show({ ...cluster(), origin: 'address', nodes });
     await o.send({ kind: 'notChecked', what: text('{0}', 'Not checked: logs') });
@@ -370,8 +374,11 @@ test(
   },
 );
 
-const withAnswer = (change: (answer: DataAnswer) => DataAnswer): PageSnapshot =>
-  withNode(cluster(), 'orders-7000', (node) => ({ ...node, answer: change(node.answer as DataAnswer) }));
+const withAnswer = (change: (answer: DataPollResult) => DataPollResult): PageSnapshot =>
+  withNode(cluster(), 'orders-7000', (node) => ({
+    ...node,
+    pollResult: change(node.pollResult as DataPollResult),
+  }));
 
 test('no card says that it has a key after a resynchronization, a restart, a slot move or a restore', async () => {
   const o = await open({ kept: { isConsoleOpen: true } });
@@ -399,7 +406,7 @@ test('no card says that it has a key after a resynchronization, a restart, a slo
   for (const [what, changed] of Object.entries(changes)) {
     await o.show(cluster());
     await play(o, `SET a ${what}`, { reply: ['OK'], path });
-    await o.show(withAnswer((now) => ({ ...now, server: { ...now.server, keys: 7 } })));
+    await o.show(withAnswer((now) => ({ ...now, server: { ...now.server, keyCount: 7 } })));
     expect(await marks(), what).toEqual(['1has the key']);
     await o.show(changed);
     expect(await marks(), what).toEqual([]);

@@ -242,7 +242,7 @@ test('a form for moving slots outlives a page that is made anew, with what was t
 });
 
 test('the choice of the table view carries over to the next dashboard, until it is changed', async () => {
-  const o = await open({ ...NO_CONSOLE, asTable: true });
+  const o = await open({ ...NO_CONSOLE, showsNodeTable: true });
   await o.show(cluster());
   expect(await shape(o).locator('tbody tr').count()).toBe(6);
   await button(shape(o), 'Show as Table').click();
@@ -288,7 +288,7 @@ test('the table has every node with its numbers; it is sorted by any of them and
 test('a replica of a replica is indented beneath it, and says whose it is', async () => {
   const o = await shared();
   const answer = replicaAnswer(ipOf(2), 6381, 100);
-  await o.show(withNode(replication(), 'cache-6380', (n) => ({ ...n, answer })));
+  await o.show(withNode(replication(), 'cache-6380', (n) => ({ ...n, pollResult: answer })));
   expect(await shape(o).locator('.name').allTextContents()).toEqual([
     'cache-6379',
     'cache-6381',

@@ -68,11 +68,11 @@ test('a step is answered, run and read with the keyboard, and its first answer s
   for (const key of ['Tab', 'Enter', 'Tab', 'Enter']) await page.keyboard.press(key);
   expect((await calls(o)).map((call) => 'action' in call && call.action)).toEqual(['answer', 'run']);
 
-  await send({ kind: 'step', status: { step: 0, doing: text('Waiting. {0}', 'No link.') } });
+  await send({ kind: 'step', status: { step: 0, progressMessage: text('Waiting. {0}', 'No link.') } });
   expect(await page.locator('.exercise').getByRole('status').innerText()).toBe('Waiting. No link.');
   for (const key of ['Enter', 'Tab', 'Enter']) await page.keyboard.press(key);
   expect((await calls(o)).slice(2)).toMatchObject([{ action: 'cancel' }]);
-  await send({ kind: 'step', status: { step: 0, failure: 'learn-6379 did not reply.' } });
+  await send({ kind: 'step', status: { step: 0, requestError: 'learn-6379 did not reply.' } });
   expect(await page.locator('.exercise').getByRole('alert').innerText()).toBe('learn-6379 did not reply.');
 
   await show(lostWrite(...DONE));
@@ -114,7 +114,7 @@ test('help is shown only once it is recorded, and a solution goes into the conso
   const { page, show, send } = o;
   const panel = page.locator('.exercise');
   await show(inExercise(replication(2, 'learn'), planNamed('replica-login')));
-  await send({ kind: 'step', status: { step: 0, missing: text('No link.') } });
+  await send({ kind: 'step', status: { step: 0, checkFailureReason: text('No link.') } });
   expect(await panelText(o)).toContain('Not done yet: No link.');
   await button(panel, 'Hint').click();
   await send({ kind: 'reply', id: (await lastCall(o))?.id, result: { ok: false, message: 'No engine.' } });
@@ -164,7 +164,7 @@ test('the buttons follow the plan and its state', async () => {
 
 function withoutQuorum(): PageSnapshot {
   const down = withNode(sentinel(), 'sessions-6379', stopped);
-  const said = { quorum: 4, quorumVerdict: 'NOQUORUM 3 usable Sentinels.', flags: ['master', 's_down'] };
+  const said = { quorum: 4, ckquorumReply: 'NOQUORUM 3 usable Sentinels.', flags: ['master', 's_down'] };
   const sentinels = [0, 1, 2].map((self) => sentinelNode(self, [view({ self, ...said })]));
   return { ...down, nodes: [...down.nodes.slice(0, 3), ...sentinels] };
 }
@@ -193,7 +193,11 @@ test.each([
     const snapshot = inExercise(broken(), planNamed(name), ...happened);
     await o.show(snapshot, {}, { activity: [aborted] });
     // An open slot is reported only once it has lasted.
-    const update = { ...snapshot, order: snapshot.nodes.map(({ id }) => id) };
+    const update = {
+      ...snapshot,
+      changedNodes: snapshot.nodes,
+      allNodeIds: snapshot.nodes.map(({ id }) => id),
+    };
     await o.send({ kind: 'update', update, now: NOW + 60_000 });
     return o.page.locator('.sheet').innerHTML();
   };
@@ -211,7 +215,11 @@ test('the header of an experiment does not offer to undo what its steps have don
   const o = await open();
   const snapshot = inExercise(movingSlots(), planNamed('redirections'));
   await o.show(snapshot);
-  const update = { ...snapshot, order: snapshot.nodes.map(({ id }) => id) };
+  const update = {
+    ...snapshot,
+    changedNodes: snapshot.nodes,
+    allNodeIds: snapshot.nodes.map(({ id }) => id),
+  };
   await o.send({ kind: 'update', update, now: NOW + 60_000 });
   expect(await o.page.locator('.header').innerText()).toContain('step 1 of 4');
   await o.close();

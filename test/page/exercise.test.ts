@@ -67,7 +67,7 @@ test('a master name from a server stays text, and one word of its command', asyn
 test('nodes that are yet to be connected have no broken link between them', async () => {
   const { page, show, close } = await open();
   const whole = sentinel();
-  const masters = whole.nodes.slice(0, 3).map((node) => ({ ...node, answer: masterAnswer(0, []) }));
+  const masters = whole.nodes.slice(0, 3).map((node) => ({ ...node, pollResult: masterAnswer(0, []) }));
   await show({
     ...whole,
     nodes: [...masters, sentinelNode(0, [])],
@@ -128,12 +128,12 @@ test('a wrong MEET from a terminal stays explained after the node has given up',
   const { page, show, close } = await open();
   const calm: PageSnapshot = { ...cluster({ name: 'learn' }), exercise: { shape: 'cluster', done: 0 } };
   const nodes = calm.nodes.map((node, i) => {
-    const { answer } = node;
+    const { pollResult: answer } = node;
     if (i > 0 || answer.kind !== 'data' || !answer.cluster?.peers[1]) return node;
     const stranger = { ...answer.cluster.peers[1], id: 'new', ip: '127.0.0.1', flags: ['handshake'] };
     return {
       ...node,
-      answer: { ...answer, cluster: { ...answer.cluster, peers: [...answer.cluster.peers, stranger] } },
+      pollResult: { ...answer, cluster: { ...answer.cluster, peers: [...answer.cluster.peers, stranger] } },
     };
   });
   await show({ ...calm, nodes });

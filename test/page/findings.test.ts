@@ -16,12 +16,12 @@ const openFindings = (o: Opened) => button(header(o), /findings?$|suggestions?$/
 const made = (change: Partial<Finding>): Finding => ({
   id: 'rule/x',
   rule: 'rule',
-  about: 'x',
+  subjectKey: 'x',
   severity: 'warning',
   what: text('Something is wrong with {0}', 'cache-6380'),
   why: text('It matters.'),
   nodes: [],
-  evidence: [{ node: 'cache-6380', words: 'slave_read_only:0' }],
+  evidence: [{ node: 'cache-6380', content: 'slave_read_only:0' }],
   remedy: { kind: 'advice', text: text('Do something.') },
   since: NOW,
   ...change,
@@ -157,7 +157,7 @@ test('what servers say is text, never HTML', async () => {
   const o = await open();
   await o.show(replication());
   const words = '<img src=x onerror=alert(1)> [x](http://evil)';
-  await o.send({ kind: 'findings', findings: [made({ evidence: [{ node: words, words }] })] });
+  await o.send({ kind: 'findings', findings: [made({ evidence: [{ node: words, content: words }] })] });
   await openFindings(o);
   await expect.poll(() => item(o, 0).locator('dd').textContent()).toBe(words);
   expect(await sidePanel(o).locator('img, a').count()).toBe(0);

@@ -67,7 +67,7 @@ test('under sentinels, clients are given the master’s name and the sentinels, 
   const moved = (publishedOn: string) =>
     withNode(sentinel(), 'sessions-sentinel-3', (node) => ({
       ...node,
-      container: { ...requireContainer(node), publishedPort: 26400, publishedOn },
+      container: { ...requireContainer(node), publishedPort: 26400, publishedHostIp: publishedOn },
     }));
   await o.show(moved('127.0.0.1'));
   expect((await headerWords(o)).cells[label]).toBe('127.0.0.1:26379,127.0.0.1:26380,127.0.0.1:26400');
@@ -147,10 +147,13 @@ test('the header turns red only for an outage that affects clients, not for othe
 test('without an engine, the page says so once, confirms nothing, and offers to try again', async () => {
   const o = await open();
   const failed = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'connect ENOENT' } as const;
-  await o.show(withNode(replication(), 'cache-6380', (node) => ({ ...node, answer: failed })));
-  await o.send({ kind: 'conditions', conditions: [{ id: 'quorum', what: text('x'), outcome: 'confirmed' }] });
+  await o.show(withNode(replication(), 'cache-6380', (node) => ({ ...node, pollResult: failed })));
+  await o.send({
+    kind: 'conditions',
+    conditions: [{ id: 'quorum', description: text('x'), outcome: 'confirmed' }],
+  });
   await expect.poll(() => sidePanel(o).textContent()).toContain('confirmed');
-  await o.send({ kind: 'engine', trouble: text('The engine {0} is not responding', 'default') });
+  await o.send({ kind: 'engine', engineError: text('The engine {0} is not responding', 'default') });
   expect(await headerWords(o)).toMatchObject({
     says: 'The engine default is not responding',
     cells: { 'Last update': '12:04:31' },
@@ -161,7 +164,7 @@ test('without an engine, the page says so once, confirms nothing, and offers to 
   expect((await calls(o)).at(-1)).toMatchObject({ action: 'refreshEngine' });
   expect(await header(o).textContent()).not.toContain('Live');
   expect(await o.page.locator('.sheet').getAttribute('class')).toContain('stale');
-  await o.send({ kind: 'engine', trouble: undefined });
+  await o.send({ kind: 'engine', engineError: undefined });
   await expect.poll(() => header(o).textContent()).toContain('Live');
   await o.close();
 });
@@ -194,15 +197,15 @@ test('an addition that nobody finished can be finished and removed, also while t
     (node): JoiningNode => ({
       ...node,
       container: requireContainer(node),
-      addition: 'a',
-      planned: 1,
+      additionId: 'a',
+      plannedNodeCount: 1,
       state: 'abandoned',
     }),
   );
   const nodes = snapshot.nodes.slice(0, 2);
-  await o.show({ ...snapshot, nodes, joining: joining.map((node) => ({ ...node, state: 'joining' })) });
+  await o.show({ ...snapshot, nodes, joiningNodes: joining.map((node) => ({ ...node, state: 'joining' })) });
   expect((await headerWords(o)).says).toBe('Being added: cache-6381');
-  await o.show({ ...withNode({ ...snapshot, nodes }, 'cache-6380', linkDown(4)), joining });
+  await o.show({ ...withNode({ ...snapshot, nodes }, 'cache-6380', linkDown(4)), joiningNodes: joining });
   expect((await headerWords(o)).says).toBe('cache-6381 was not fully added');
   await button(header(o), 'Remove Node…').click();
   await button(header(o), 'Finish Adding Node').click();
@@ -275,7 +278,7 @@ test('the layout does not shift when the header’s content changes', async () =
     () => o.show(clusterWithHole()),
     () => o.show(movingSlots()),
     () => o.send({ kind: 'migration', progress: running() }),
-    () => o.send({ kind: 'engine', trouble: text('The engine {0} is not responding', 'default') }),
+    () => o.send({ kind: 'engine', engineError: text('The engine {0} is not responding', 'default') }),
     () => o.show({ ...healthy, state: 'incomplete' }),
     () => o.show({ ...healthy, state: 'partial' }),
     () => o.show({ ...healthy, nodes: healthy.nodes.map(stopped) }),
@@ -323,15 +326,15 @@ test('a client that cannot connect is named in the header, and its cure is one c
   const o = await open();
   await o.show(sentinel());
   const what = (words: string) => text('{0}', words);
-  const host = { answer: 'yes', isTried: true } as const;
-  const container = { answer: 'yes', isTried: false } as const;
+  const host = { canConnect: 'yes', wasConnectionTried: true } as const;
+  const container = { canConnect: 'yes', wasConnectionTried: false } as const;
   const remote = {
-    answer: 'no',
-    isTried: false,
-    isIntended: true,
+    canConnect: 'no',
+    wasConnectionTried: false,
+    isIntentionallyClosed: true,
     reason: what('no port is published'),
   } as const;
-  await o.send({ kind: 'access', access: { machine: 'laptop', host, container, remote } });
+  await o.send({ kind: 'access', access: { localHostName: 'laptop', host, container, remote } });
   await sidePanel(o)
     .getByText('A client on this machine: can connect (tried from the computer “laptop”)')
     .waitFor();
@@ -347,10 +350,18 @@ test('a client that cannot connect is named in the header, and its cure is one c
   await o.send({
     kind: 'access',
     access: {
-      machine: 'laptop',
-      host: { answer: 'no', isTried: true, reason: what('it is sent astray'), cure },
+      localHostName: 'laptop',
+      host: {
+        canConnect: 'no',
+        wasConnectionTried: true,
+        reason: what('it is sent astray'),
+        suggestedFix: cure,
+      },
       container,
-      remote: { ...remote, cure: { ...cure, nodes: [], addressMap: {}, notes: [what('Publish them.')] } },
+      remote: {
+        ...remote,
+        suggestedFix: { ...cure, nodes: [], addressMap: {}, notes: [what('Publish them.')] },
+      },
     },
   });
   await header(o).getByText('Plain clients cannot connect').waitFor();
@@ -375,13 +386,13 @@ test('the conditions of a failover are one line that expands, with the reason fo
   await o.send({
     kind: 'conditions',
     conditions: [
-      { id: 'quorum', what: what('Enough sentinels'), outcome: 'confirmed', findings: [] },
+      { id: 'quorum', description: what('Enough sentinels'), outcome: 'confirmed', findingIds: [] },
       {
         id: 'votes',
-        what: what('Votes'),
+        description: what('Votes'),
         outcome: 'notChecked',
         reason: what('<b>no ACL</b>'),
-        findings: [],
+        findingIds: [],
       },
     ],
   });

@@ -17,7 +17,10 @@ const slots = (hot: Readonly<Record<number, number>>) =>
 const told = (
   metrics: Partial<Record<SlotMetric, readonly number[]>>,
   over: Partial<SlotStats> = {},
-): PageCallResult => ({ ok: true, value: { at: NOW, metrics, silent: [], ...over } satisfies SlotStats });
+): PageCallResult => ({
+  ok: true,
+  value: { at: NOW, metrics, mastersWithoutStats: [], ...over } satisfies SlotStats,
+});
 
 const questions = async (o: Opened) =>
   (await o.sent()).flatMap((m) => (m.kind === 'call' && m.call.name === 'slotStats' ? [m.id] : []));
@@ -46,12 +49,12 @@ const bars = (o: Opened) =>
 function old(): PageSnapshot {
   const snapshot = cluster();
   const nodes = snapshot.nodes.map((n) =>
-    n.answer.kind === 'data'
+    n.pollResult.kind === 'data'
       ? {
           ...n,
-          answer: {
-            ...n.answer,
-            server: { ...n.answer.server, product: 'redis' as const, version: '8.0.2' },
+          pollResult: {
+            ...n.pollResult,
+            server: { ...n.pollResult.server, product: 'redis' as const, version: '8.0.2' },
           },
         }
       : n,
@@ -166,7 +169,7 @@ test('a node that refuses statistics is named with its error, and a malformed re
   await choose(o, 'Keys');
   const keys = slots({ 1: 2 }).map((n, slot) => (slot > 10_922 ? -1 : n));
   const silent = [{ node: 'orders-7004', why: "NOPERM can't run <b>this</b> command" }];
-  await answer(o, told({ keys }, { silent }));
+  await answer(o, told({ keys }, { mastersWithoutStats: silent }));
   expect(await words(o)).toContain(
     "orders-7004 returned no statistics: NOPERM can't run <b>this</b> command",
   );
@@ -192,7 +195,7 @@ test('after a write in the console, the slot’s caption has no count from befor
     { revision: 0, state: 'running' },
     { revision: 1, state: 'done', path },
   ])
-    await o.send({ kind: 'console', modes: {}, entries: [{ ...entry, ...news }] });
+    await o.send({ kind: 'console', promptSuffixByNode: {}, entries: [{ ...entry, ...news }] });
   expect(await caption()).toBe('slot 15495 · orders-7004 · served');
   expect(await questions(o)).toHaveLength(2);
   await answer(o, told({ keys: slots({ 15495: 1 }) }));

@@ -38,7 +38,7 @@ async function expectBelowDiagram(o: Opened, part: Locator): Promise<void> {
 const unresolved: Finding = {
   id: 'unresolved',
   rule: 'unresolved',
-  about: 'sessions',
+  subjectKey: 'sessions',
   severity: 'error',
   what: text(
     'sessions-sentinel-1, sessions-sentinel-2, sessions-sentinel-3 cannot resolve the host name “master”',
@@ -49,7 +49,7 @@ const unresolved: Finding = {
   nodes: [],
   evidence: [1, 2, 3].map((n) => ({
     node: `sessions-sentinel-${n}`,
-    words: "Failed to resolve hostname 'master'",
+    content: "Failed to resolve hostname 'master'",
   })),
   remedy: {
     kind: 'advice',
@@ -80,7 +80,7 @@ describe.each([
     const steps = sidePanel(o).locator('.steps');
     await o.show(midFailover(), translations);
     await expectBelowDiagram(o, steps);
-    await o.send({ kind: 'open', inspect: 'sessions/sessions-6379' });
+    await o.send({ kind: 'open', detailsNodeId: 'sessions/sessions-6379' });
     await expectBelowDiagram(o, steps);
     await o.show(sentinel(), translations, { activity: [takeover] });
     await expectBelowDiagram(o, steps);
@@ -160,7 +160,7 @@ test('the console is hidden when the window gets too small, unless it has been t
 test('the console follows the selection in the tree, unless a command has been begun', async () => {
   const o = await open(LARGE);
   await o.show(sentinel());
-  await o.send({ kind: 'open', inspect: 'sessions/sessions-6380' });
+  await o.send({ kind: 'open', detailsNodeId: 'sessions/sessions-6380' });
   await o.page.getByRole('textbox', { name: 'Command for sessions-6380' }).fill('ROLE');
   await o.send({ kind: 'selected', node: 'sessions/sessions-6381' });
   expect(await consoleOf(o).locator('select').inputValue()).toBe('sessions/sessions-6380');

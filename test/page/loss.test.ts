@@ -20,7 +20,7 @@ function activityOf(...losses: DataLoss[]): ActivityLog {
   return activity;
 }
 
-const entriesOf = (activity: ActivityLog): ActivityEntry[] => [...activity.latest(10)];
+const entriesOf = (activity: ActivityLog): ActivityEntry[] => [...activity.latestEntries(10)];
 
 test('a loss stays in the header, without a check mark, until it is dismissed', async () => {
   const o = await open({ width: 1100, height: 700 });

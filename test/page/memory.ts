@@ -35,13 +35,14 @@ const play = (page: Page, { name, state, nodes }: PageSnapshot, from: number, co
       const order = nodes.map((n) => n.id);
       for (let i = from; i < from + count; i++) {
         const changed = nodes.map((n) => structuredClone(n));
-        for (const { answer } of changed) {
-          if (answer.kind === 'data') Object.assign(answer.replication, { offset: 5_000_000 + i * 97 });
+        for (const { pollResult } of changed) {
+          if (pollResult.kind === 'data')
+            Object.assign(pollResult.replication, { offset: 5_000_000 + i * 97 });
         }
         const now = start + (i + 1) * 1000;
         const second = { lagBytes: { at: [now], value: [(i * 97) % 9000] } };
         const history = Object.fromEntries(order.map((id) => [id, second]));
-        const update = { name, state, nodes: changed, order, revision: i + 2 };
+        const update = { name, state, changedNodes: changed, allNodeIds: order, revision: i + 2 };
         window.dispatchEvent(new MessageEvent('message', { data: { kind: 'update', update, now, history } }));
       }
     },

@@ -13,7 +13,7 @@ const orders = async (o: Opened) => (await calls(o)).map((call) => call.name ===
 const later = (o: Opened, ms: number, snapshot = movingSlots()) =>
   o.send({
     kind: 'update',
-    update: { ...snapshot, order: snapshot.nodes.map((n) => n.id) },
+    update: { ...snapshot, changedNodes: snapshot.nodes, allNodeIds: snapshot.nodes.map((n) => n.id) },
     now: NOW + ms,
   });
 
@@ -45,7 +45,7 @@ test('pause, continue and cancel are ordered from the host; the button keeps the
   await button(header(o), 'Pause').click();
   await o.send({ kind: 'migration', progress: running({ state: 'paused', keysPerSecond: 0 }) });
   expect((await headerWords(o)).cells.State).toBe('pausing: the current batch is finishing');
-  await o.send({ kind: 'migration', progress: running({ state: 'paused', current: [] }) });
+  await o.send({ kind: 'migration', progress: running({ state: 'paused', currentMoves: [] }) });
   expect((await headerWords(o)).cells.State).toBe('paused');
   await button(header(o), 'Continue').click();
   await o.send({ kind: 'migration', progress: running() });
@@ -97,10 +97,13 @@ test('open slots that keep changing are reported as another client’s migration
   await o.show(movingSlots());
   const fewer = movingSlots();
   const nodes = fewer.nodes.map((n) =>
-    n.answer.kind === 'data' && n.answer.cluster
+    n.pollResult.kind === 'data' && n.pollResult.cluster
       ? {
           ...n,
-          answer: { ...n.answer, cluster: { ...n.answer.cluster, open: n.answer.cluster.open.slice(8) } },
+          pollResult: {
+            ...n.pollResult,
+            cluster: { ...n.pollResult.cluster, open: n.pollResult.cluster.open.slice(8) },
+          },
         }
       : n,
   );

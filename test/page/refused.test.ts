@@ -19,8 +19,8 @@ test('a message that is unknown or malformed is refused, the extension is told, 
     { kind: { toString: 'not a function' } },
     { kind: '__proto__' },
     { kind: 'hydrate', snapshot: { nodes: 'many' } },
-    { kind: 'update', update: { nodes: [null], order: [] } },
-    { kind: 'activity', changed: [{}], removed: [] },
+    { kind: 'update', update: { changedNodes: [null], allNodeIds: [] } },
+    { kind: 'activity', changedEntries: [{}], removedIds: [] },
     { kind: 'reply', id: 'x', result: {} },
   ];
   for (const message of strange) await o.send(message);

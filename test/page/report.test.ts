@@ -73,7 +73,7 @@ test('a drill opens from the activity in the place of the picture, and Escape le
 test('the chart marks the wait where writes stop, and the report breaks it down into its stages', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: drills });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   const chart = report(o).getByRole('img');
   expect(await chart.getAttribute('aria-label')).toBe('Writes to sessions-6379 were interrupted for 6.2 s');
   const box = async (selector: string) => {
@@ -103,7 +103,7 @@ test('the chart marks the wait where writes stop, and the report breaks it down 
 test('in a cluster each client has its own line, and the verdict names the one that waited the longest', async () => {
   const o = await open();
   await o.show(cluster(), {}, { activity: [drilled(clusterDrill)] });
-  await o.send({ kind: 'open', drill: clusterDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: clusterDrill.at });
   expect(await verdict(o)).toBe(
     'Clients could not write to orders-7000 for 7.4 s, and 3 acknowledged writes were lost',
   );
@@ -125,7 +125,7 @@ test('the report does not say that clients can write again if they are still wai
   const o = await open();
   const felt = sentinelDrill.felt.map((client) => ({ ...client, waits: [{ fromMs: 30, forMs: 19_010 }] }));
   await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, felt })] });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   expect(await verdict(o)).toContain('Clients could not write for 19 s');
   expect(await report(o).textContent()).not.toContain('Clients can write again');
   await o.close();
@@ -134,7 +134,7 @@ test('the report does not say that clients can write again if they are still wai
 test('earlier drills are compared by their waits, and each leads to its own report', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: drills });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   const runs = report(o).locator('.run');
   expect(await runs.locator('.n').allTextContents()).toEqual(['6.2 s', 'none', '31 s']);
   await runs.nth(1).click();
@@ -146,7 +146,7 @@ test('earlier drills are compared by their waits, and each leads to its own repo
 test('Compare shows two drills side by side, with the version and settings that differed', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: drills });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   await button(report(o), 'Compare').click();
   const section = report(o).locator('.side-by-side');
   const rows = (selector: string): Promise<(string | null)[][]> =>
@@ -177,7 +177,7 @@ test('Compare shows two drills side by side, with the version and settings that 
 test('the extension copies and saves a report, a failure is shown, and Run Again targets the current master', async () => {
   const o = await open(NO_CONSOLE);
   await o.show(midFailover(), {}, { activity: drills });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   await button(report(o), 'Copy as Markdown').click();
   const copied = { name: 'report', action: 'copyReport', drill: sentinelDrill.at };
   expect(await calls(o)).toEqual([{ id: 1, ...copied }]);
@@ -211,7 +211,7 @@ test('a failed script is reported although clients never waited, and Run Again r
     {},
     { activity: [drilled({ ...sentinelDrill, fault: 'none', rescue, felt, script, health })] },
   );
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   expect(await verdict(o)).toBe('Clients never had to wait, but 40 acknowledged writes were lost');
   expect(await visibleText(report(o))).toMatch(
     /Failed.*<b>runbook.sh did not succeed: it exited with code 3 after 1.5 s.*Health at the end: sessions-6380 is master.*CLIENT PAUSE/s,
@@ -237,7 +237,7 @@ test('an open report is restored after a reload, and closes if its drill is no l
 test('it tells which of your programs came back, and what usually helps the others', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, programs })] });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   const rows = await report(o)
     .locator('tbody tr')
     .evaluateAll((all) => all.map((row) => [...row.children].map((cell) => cell.textContent)));
@@ -276,7 +276,7 @@ test('it tells which of your programs came back, and what usually helps the othe
 test('headline, figures and chart are those of your program, after the line to copy; the test clients are folded', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: [drilled({ ...sentinelDrill, programs: [hungProgram] })] });
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   expect(await verdict(o)).toBe('shop hung, was interrupted for 37 s, and lost 371 writes.');
   expect(await visibleText(report(o))).toMatch(
     /Failed\s+shop hung.*failoverDetector: true.*Interrupted for/s,
@@ -310,7 +310,7 @@ test('Compare shows how your program has improved', async () => {
     {},
     { activity: [before, { ...sentinelDrill, programs: [curedProgram] }].map(drilled) },
   );
-  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
   await button(report(o), 'Compare').click();
   const section = report(o).locator('.side-by-side');
   expect(await visibleText(section)).toMatch(/6\.4 s instead of 37 s.*Lost writes\s+371\s+0/s);
@@ -343,7 +343,7 @@ test('the recommendation leads to the setting that clients waited for', async ()
     [cluster(), clusterDrill, 'nodeTimeoutMs'],
   ] as const) {
     await o.show(snapshot, {}, { activity: [drilled(drill)] });
-    await o.send({ kind: 'open', drill: drill.at });
+    await o.send({ kind: 'open', drillFaultAt: drill.at });
     await button(report(o), 'Change Settings…').click();
     const call = (await calls(o)).at(-1);
     expect(call).toMatchObject({ action: 'changeSettings', setting });

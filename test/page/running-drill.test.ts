@@ -47,7 +47,7 @@ test('Run Again repeats the drill of a program, and the report makes way for it'
   const o = await open(NO_CONSOLE);
   const drill = { ...sentinelDrill, programs: [hungProgram], run: { command: 'npm start' } };
   await o.show(sentinel(), {}, { activity: [drilled(drill)] });
-  await o.send({ kind: 'open', drill: drill.at });
+  await o.send({ kind: 'open', drillFaultAt: drill.at });
   await button(report(o), 'Run Again').click();
   expect(await calls(o)).toEqual([{ id: 1, name: 'topology', action: 'drillProgram', drill: drill.at }]);
   await o.send({ kind: 'drill', drill: { stage: 'starting', fault: 'kill', command: 'npm start' } });

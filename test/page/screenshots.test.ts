@@ -59,17 +59,17 @@ const allStopped = (): PageSnapshot => ({ ...sentinel(), nodes: sentinel().nodes
 
 const bareMasters = (count: number): readonly Finding[] =>
   hundredNodes()
-    .nodes.filter(({ intended }) => intended === 'master')
+    .nodes.filter(({ intendedRole: intended }) => intended === 'master')
     .slice(0, count)
     .map(({ id, name }) => ({
       id: `bare-master/${id}`,
       rule: 'bare-master',
-      about: id,
+      subjectKey: id,
       severity: 'warning',
       what: text('{0} has no replica', name),
       why: text('If it fails, no replica can take over, and its slots are not served.'),
       nodes: [id],
-      evidence: [{ node: name, words: 'connected_slaves:0' }],
+      evidence: [{ node: name, content: 'connected_slaves:0' }],
       remedy: { kind: 'action', repair: { kind: 'attachReplica', master: id } },
       since: NOW,
     }));
@@ -84,10 +84,10 @@ interface State {
 const showFindings = (o: Opened) => header(o).locator('button[aria-pressed]').click();
 const showNode = (o: Opened) => shape(o).locator('[data-node]').first().click();
 const showEntry = (entry: ActivityEntry) => async (o: Opened) => {
-  await o.send({ kind: 'activity', changed: [entry], removed: happened.map(({ id }) => id) });
+  await o.send({ kind: 'activity', changedEntries: [entry], removedIds: happened.map(({ id }) => id) });
   await o.page.locator(`[data-entry=${entry.id}]`).waitFor();
 };
-const showDrill = (drill: DrillReport) => (o: Opened) => o.send({ kind: 'open', drill: drill.at });
+const showDrill = (drill: DrillReport) => (o: Opened) => o.send({ kind: 'open', drillFaultAt: drill.at });
 
 const STATES: Readonly<Record<string, State>> = {
   replication: { snapshot: replication },
@@ -131,7 +131,7 @@ const STATES: Readonly<Record<string, State>> = {
   away: {
     snapshot: cluster,
     pollTopology: (o) =>
-      o.send({ kind: 'engine', trouble: text('The engine {0} is not responding', 'default') }),
+      o.send({ kind: 'engine', engineError: text('The engine {0} is not responding', 'default') }),
   },
   copying: { snapshot: copying },
   'cluster-failover': { snapshot: clusterFailover },

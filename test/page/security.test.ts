@@ -21,22 +21,22 @@ function poisoned(snapshot: PageSnapshot): PageSnapshot {
     ...n,
     name: `${n.name}${EVIL}`,
     container: { ...requireContainer(n), name: EVIL, image: EVIL, status: EVIL, ip: EVIL, networkName: EVIL },
-    answer:
-      n.answer.kind === 'sentinel'
+    pollResult:
+      n.pollResult.kind === 'sentinel'
         ? {
-            ...n.answer,
-            server: { ...n.answer.server, version: EVIL },
-            views: n.answer.views.map((v) => ({
+            ...n.pollResult,
+            server: { ...n.pollResult.server, version: EVIL },
+            masterViews: n.pollResult.masterViews.map((v) => ({
               ...v,
               masterName: EVIL,
               flags: [EVIL],
-              quorumVerdict: EVIL,
+              ckquorumReply: EVIL,
               failoverState: EVIL,
             })),
           }
-        : n.answer.kind === 'data'
-          ? { ...n.answer, server: { ...n.answer.server, version: EVIL } }
-          : n.answer,
+        : n.pollResult.kind === 'data'
+          ? { ...n.pollResult, server: { ...n.pollResult.server, version: EVIL } }
+          : n.pollResult,
   });
   return { ...snapshot, name: EVIL, nodes: snapshot.nodes.map(node) };
 }
@@ -52,7 +52,7 @@ test('markup and script in names, values and errors are text everywhere', async 
       translations: { Nodes: EVIL },
       now: NOW,
     });
-    await send({ kind: 'engine', trouble: text('{0}', EVIL) });
+    await send({ kind: 'engine', engineError: text('{0}', EVIL) });
     await page.locator('.shape .name').first().click();
     await page.locator('.side-panel .strip .btn').first().click();
     const id = await page.evaluate(() => window.sent.length);
@@ -73,7 +73,7 @@ test('the shell escapes what it is given and allows nothing by default', () => {
     nonce: 'N0NCE',
     lang: 'zh-cn',
     title: EVIL,
-    initialMessages: [{ kind: 'engine', trouble: { key: `'"${EVIL}`, args: [] } }],
+    initialMessages: [{ kind: 'engine', engineError: { key: `'"${EVIL}`, args: [] } }],
   });
   expect(html).not.toContain('<img');
   expect(html.match(/<script/g)).toHaveLength(1);

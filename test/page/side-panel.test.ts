@@ -57,7 +57,7 @@ test('a failover unfolds into its steps, with times after its cause; a pin of th
   // A step more, and an entry less: the unfolded stays unfolded, the focus where it was.
   await unfold.focus();
   const steps6 = [...(failover.steps ?? []), { ...failover.steps?.[0], id: 'f.9', offsetMs: 125_000 }];
-  await o.send({ kind: 'activity', changed: [{ ...failover, steps: steps6 }], removed: ['b'] });
+  await o.send({ kind: 'activity', changedEntries: [{ ...failover, steps: steps6 }], removedIds: ['b'] });
   await expect.poll(() => steps.locator('.n').last().textContent()).toBe('+2 min 5 s');
   expect(await sentences(o)).toHaveLength(5);
   expect(await o.page.evaluate(() => document.activeElement?.className)).toContain('unfold');
@@ -151,7 +151,7 @@ test('an unchanged activity is not drawn again', { tags: ['long'] }, async () =>
           return entry.what;
         },
       }));
-      return [{ kind: 'activity', changed }, { kind: 'engine' }].map((data) => {
+      return [{ kind: 'activity', changedEntries: changed }, { kind: 'engine' }].map((data) => {
         count = 0;
         window.dispatchEvent(new MessageEvent('message', { data }));
         return count;
@@ -324,7 +324,7 @@ test('a sentinel has its own view, with what differs from the majority', async (
   expect((await facts(o)).Master).toBe('172.30.4.12:6380 others report 172.30.4.11:6379');
   const own = view({ self: 0 });
   const late = own.otherSentinels.map((s, i) =>
-    i === 1 ? { ...s, lastHelloMs: 34_210, flags: ['s_down', 'sentinel'] } : s,
+    i === 1 ? { ...s, msSinceLastHello: 34_210, flags: ['s_down', 'sentinel'] } : s,
   );
   await o.show(
     withNode(sentinel(), 'sessions-sentinel-1', () => sentinelNode(0, [{ ...own, otherSentinels: late }])),
@@ -363,7 +363,7 @@ test('an error can be closed, and outlasts neither the next success nor two minu
   const success = { id: 'done', at: 1, kind: 'operation', severity: 'good', what, nodes: [] };
   const ends = [
     () => button(sidePanel(o), 'Close').click(),
-    () => o.send({ kind: 'activity', changed: [success] }),
+    () => o.send({ kind: 'activity', changedEntries: [success] }),
     () => o.page.clock.runFor(120_000),
   ];
   for (const [i, end] of ends.entries()) {
@@ -386,7 +386,7 @@ test('a node’s details follow the selection in the tree, and so does their Sto
   const name = sidePanel(o).locator('.node-name');
   await o.send({ kind: 'selected', node: 'orders/orders-7000' });
   expect(await name.count()).toBe(0);
-  await o.send({ kind: 'open', inspect: 'orders/orders-7000' });
+  await o.send({ kind: 'open', detailsNodeId: 'orders/orders-7000' });
   await o.send({ kind: 'selected', node: 'orders/orders-7002' });
   expect(await name.textContent()).toContain('orders-7002');
   await button(sidePanel(o), 'Stop').click();

@@ -17,14 +17,14 @@ test('a new page requests the full state, and shows Loading…', async () => {
 
 test('while it waits, the page tells of the engine’s trouble, until there is something to show', async () => {
   const { page, send, sent, show, close } = await open();
-  await send({ kind: 'engine', trouble: text('The engine {0} is not responding', 'default') });
+  await send({ kind: 'engine', engineError: text('The engine {0} is not responding', 'default') });
   await expect
     .poll(() => page.locator('main').textContent())
     .toContain('The engine default is not responding');
   await page.locator('button', { hasText: 'Try Again' }).click();
   expect((await sent()).filter((m) => m.kind === 'ready')).toHaveLength(2);
   await expect.poll(() => page.locator('main').textContent()).toContain('Loading…');
-  await send({ kind: 'engine', trouble: text('The engine {0} is not responding', 'default') });
+  await send({ kind: 'engine', engineError: text('The engine {0} is not responding', 'default') });
   await show(replication());
   await expect
     .poll(() => page.locator('.says').textContent())

@@ -13,7 +13,7 @@ const { open } = pages();
 const promoted = (): PageSnapshot =>
   withNode(withNode(sentinel(), 'sessions-6379', stopped), 'sessions-6380', (n) => ({
     ...n,
-    answer: masterAnswer(5_000_000, []),
+    pollResult: masterAnswer(5_000_000, []),
   }));
 
 test('the headline says who took over, as long as that is recent and true', async () => {
@@ -43,7 +43,7 @@ test('the steps of a failover are open until the user closes them, and cards kee
   const steps = sidePanel(o).locator('.steps li');
   expect(await steps.count()).toBe(5);
   await sidePanel(o).locator('.unfold').click();
-  await o.send({ kind: 'activity', changed: [takeover] });
+  await o.send({ kind: 'activity', changedEntries: [takeover] });
   expect(await steps.count()).toBe(0);
   await o.close();
 });

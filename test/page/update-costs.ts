@@ -9,12 +9,12 @@ import { NOW } from './snapshots/nodes';
 export const later = (n: NodeSnapshot): NodeSnapshot => advanced(n, 512);
 
 const advanced = (n: NodeSnapshot, bytes: number): NodeSnapshot =>
-  n.answer.kind === 'data'
+  n.pollResult.kind === 'data'
     ? {
         ...n,
-        answer: {
-          ...n.answer,
-          replication: { ...n.answer.replication, offset: n.answer.replication.offset + bytes },
+        pollResult: {
+          ...n.pollResult,
+          replication: { ...n.pollResult.replication, offset: n.pollResult.replication.offset + bytes },
         },
       }
     : n;

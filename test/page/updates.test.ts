@@ -22,7 +22,7 @@ function update(snapshot: PageSnapshot, names: readonly string[], seconds = 1): 
   const { name, shape, state } = snapshot;
   return {
     kind: 'update',
-    update: { revision: 1 + seconds, name, shape, state, nodes, order },
+    update: { revision: 1 + seconds, name, shape, state, changedNodes: nodes, allNodeIds: order },
     now: NOW + seconds * 1000,
     history: {},
   };
@@ -75,7 +75,7 @@ test('focus and selection outlive updates, also when nodes change places', async
   await node(o, 'cache-6381').focus();
   const promoted = withNode(withNode(replication(), 'cache-6379', stopped), 'cache-6381', (n) => ({
     ...n,
-    answer: masterAnswer(5_000_000, []),
+    pollResult: masterAnswer(5_000_000, []),
   }));
   await o.send(update(promoted, ['cache-6379', 'cache-6381']));
   await expect
@@ -90,7 +90,7 @@ test('focus and selection outlive updates, also when nodes change places', async
 
 test('when a focused button goes away, the focus goes to the selected node, in the diagram and in the table', async () => {
   for (const asTable of [false, true]) {
-    const o = await open({ asTable });
+    const o = await open({ showsNodeTable: asTable });
     await o.show(replication());
     await node(o, 'cache-6380').click();
     await button(sidePanel(o), 'Stop').focus();
@@ -126,11 +126,18 @@ test('an update that omits an unchanged cluster view keeps the previous one', as
   const { page, show, send, sent, close } = await open();
   await show(cluster());
   const after = withNode(cluster(), 'orders-7002', later).nodes.filter((n) => n.name === 'orders-7002');
-  const nodes = after.map((n) => ({ ...n, answer: { ...n.answer, cluster: 'same' } }));
+  const nodes = after.map((n) => ({ ...n, pollResult: { ...n.pollResult, cluster: 'same' } }));
   const order = cluster().nodes.map((n) => n.id);
   const message = (order: string[]) => ({
     kind: 'update',
-    update: { revision: 2, name: 'orders', shape: 'cluster', state: 'complete', nodes, order },
+    update: {
+      revision: 2,
+      name: 'orders',
+      shape: 'cluster',
+      state: 'complete',
+      changedNodes: nodes,
+      allNodeIds: order,
+    },
     now: NOW + 1000,
   });
   await send(message(order));

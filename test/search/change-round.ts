@@ -46,7 +46,7 @@ export async function runChanges(plan: ChangePlan, hear: (line: string) => void)
     return { course, problem };
   } finally {
     // A version change leaves a backup.
-    const { saved } = await listBackups(await fixture.engine());
+    const { completed: saved } = await listBackups(await fixture.engine());
     await deleteBackups(
       { monitor: fixture.monitor, operation: work() },
       saved.filter(({ topology }) => topology.id === id),

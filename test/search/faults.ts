@@ -56,9 +56,9 @@ function othersHaveIt(topology: TopologySnapshot, node: NodeSnapshot, taken: Rea
   const shard = shardOfNode(topology, node.id);
   const family = shard ? [...shard.replicas, ...(shard.master ? [shard.master] : [])] : [];
   return family.some((other) => {
-    if (other.id === node.id || taken.has(other.id) || other.answer.kind !== 'data') return false;
-    const { replication } = other.answer;
-    return replication.role === 'master' || (replication.link === 'up' && !replication.syncInProgress);
+    if (other.id === node.id || taken.has(other.id) || other.pollResult.kind !== 'data') return false;
+    const { replication } = other.pollResult;
+    return replication.role === 'master' || (replication.linkStatus === 'up' && !replication.syncInProgress);
   });
 }
 

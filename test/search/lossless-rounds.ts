@@ -142,7 +142,7 @@ class Scene {
     if (random() < 0.5) {
       const { outcome, words } = await this.#other.operate(kind, id, seed);
       if (outcome !== 'done' && outcome !== 'refused') throw new Error(`${kind}: ${outcome}: ${words}`);
-      await this.#fixture.monitor.relist();
+      await this.#fixture.monitor.relistTopologies();
       return `${outcome} in another window: ${words}`;
     }
     const chose = (words: string): void => this.#hear(`  ${words}`);

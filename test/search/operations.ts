@@ -96,8 +96,8 @@ export const OPERATIONS: Readonly<
     const node = one(window, topology.nodes);
     const removal = planNodeRemoval(topology, node.id);
     if (removal.kind === 'cannot') throw new Failure(removal.why);
-    const plan = one(window, removal.plans, ({ way }) => way);
-    window.takes(topology.nodes.filter(({ id }) => plan.leavers.some((leaver) => leaver.id === id)));
+    const plan = one(window, removal.plans, ({ strategy: way }) => way);
+    window.takes(topology.nodes.filter(({ id }) => plan.nodesToRemove.some((leaver) => leaver.id === id)));
     return render(await shrinkTopology(window.app, topology, plan, window.operation));
   },
 
@@ -134,10 +134,10 @@ export const OPERATIONS: Readonly<
   },
 
   async restore(window, topology) {
-    const { saved } = await listBackups(await window.app.monitor.connect());
+    const { completed: saved } = await listBackups(await window.app.monitor.connect());
     const backup = saved.find((one) => one.topology.id === topology.id && !one.name.includes(' before '));
     if (!backup) return 'nothing was saved';
-    return render((await restoreTopology(window.app, backup, topology, window.operation)).what);
+    return render((await restoreTopology(window.app, backup, topology, window.operation)).summary);
   },
 
   async drill(window, topology) {
@@ -151,7 +151,7 @@ export const OPERATIONS: Readonly<
   },
 };
 
-const dataNodes = ({ nodes }: TopologySnapshot) => nodes.filter((node) => node.intended !== 'sentinel');
+const dataNodes = ({ nodes }: TopologySnapshot) => nodes.filter((node) => node.intendedRole !== 'sentinel');
 
 const mastersOf = ({ nodes }: TopologySnapshot) => nodes.filter((node) => observedRole(node) === 'master');
 
@@ -192,14 +192,14 @@ function someNodes(window: Window, topology: TopologySnapshot): readonly NodeSna
 }
 
 function addition(window: Window, topology: TopologySnapshot): NodeAdditionRequest {
-  const sentinels = topology.nodes.filter((node) => node.intended === 'sentinel').length;
+  const sentinels = topology.nodes.filter((node) => node.intendedRole === 'sentinel').length;
   const choice = window.random();
   if (topology.shape === 'cluster' && choice < 0.5) return { kind: 'shard', replicas: choice < 0.25 ? 0 : 1 };
   if (topology.shape !== 'cluster' && choice < 0.4) {
     const count = sentinels === 0 ? 3 : 1;
     return { kind: 'sentinels', count, quorum: majorityOf(sentinels + count) };
   }
-  return { kind: 'replica', of: one(window, mastersOf(topology)).id };
+  return { kind: 'replica', masterId: one(window, mastersOf(topology)).id };
 }
 
 async function move(window: Window, topology: TopologySnapshot, request: MigrationRequest) {

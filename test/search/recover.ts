@@ -12,7 +12,7 @@ import { findNodeAt, observedRole, topologyStructure } from '../../src/core/mode
 import { prepareRepair } from '../../src/diagnosis/repair/prepare-repair';
 import { undoInterruptedDrill } from '../../src/drills/drill/undo-interrupted-drill';
 import { runNodeAction } from '../../src/topologies/node-actions/node-actions';
-import { discardAddition, resumeAddition } from '../../src/topologies/scaling/scaling';
+import { discardNodeAddition, resumeNodeAddition } from '../../src/topologies/scaling/scaling';
 import { work } from '../fixtures/fixture';
 import { applyRepair, lines } from '../fixtures/repairer';
 import { pickOne } from '../lab/random';
@@ -26,14 +26,14 @@ const QUIET_LOOKS = 3;
 /** Why a topology is not as it should be, as far as data and clients are concerned; undefined when it is. */
 export function lacking(topology: TopologySnapshot): string | undefined {
   const { shards } = topologyStructure(topology);
-  const data = topology.nodes.filter((node) => node.intended !== 'sentinel');
-  const silent = data.find((node) => node.answer.kind !== 'data');
+  const data = topology.nodes.filter((node) => node.intendedRole !== 'sentinel');
+  const silent = data.find((node) => node.pollResult.kind !== 'data');
   if (silent) return `${silent.name} is ${silent.container?.state} and does not answer`;
   const cut = data.find(
-    ({ answer }) =>
-      answer.kind === 'data' &&
-      answer.replication.role === 'replica' &&
-      (answer.replication.link === 'down' || answer.replication.syncInProgress),
+    ({ pollResult }) =>
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'replica' &&
+      (pollResult.replication.linkStatus === 'down' || pollResult.replication.syncInProgress),
   );
   if (cut) return `${cut.name} is not in sync`;
   const masters = data.filter((node) => observedRole(node) === 'master');
@@ -45,7 +45,7 @@ export function lacking(topology: TopologySnapshot): string | undefined {
     );
     return late && `${late.node} sends clients elsewhere than to ${master.name}`;
   }
-  const { unservedCount, disputed } = slotOwners(topology);
+  const { unservedCount, disputedSlots: disputed } = slotOwners(topology);
   if (unservedCount > 0 || disputed.length > 0)
     return `${unservedCount} slots are not served, ${disputed.length} ranges are disputed`;
   return shards.some(({ master }) => !master) ? 'a shard has no master' : undefined;
@@ -103,8 +103,8 @@ async function putRight(
     await runNodeAction(app, 'start', chosen, work());
     return `started ${stopped.map(({ name }) => name).join(', ')}`;
   }
-  if (topology.joining) await monitor.relist();
-  const [joining] = monitor.store.get(topology.id)?.joining ?? [];
+  if (topology.joiningNodes) await monitor.relistTopologies();
+  const [joining] = monitor.store.get(topology.id)?.joiningNodes ?? [];
   if (joining) return finishOrRemove(app, topology, joining);
   for (const finding of repairableFindings(found).filter(({ severity }) => severity !== 'info')) {
     const planned = await prepareRepair(app, topology.id, finding.remedy.repair);
@@ -122,12 +122,12 @@ async function finishOrRemove(
   topology: TopologySnapshot,
   joining: JoiningNode,
 ): Promise<string> {
-  const { name, addition } = joining;
+  const { name, additionId: addition } = joining;
   try {
-    await resumeAddition(app, topology, joining, work());
+    await resumeNodeAddition(app, topology, joining, work());
     return `finished adding ${name}`;
   } catch (error) {
-    await discardAddition(app, topology, addition, work());
+    await discardNodeAddition(app, topology, addition, work());
     return `removed ${name}: ${errorMessage(error)}`;
   }
 }

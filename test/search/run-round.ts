@@ -145,7 +145,7 @@ class Round implements RoundResult {
     await this.#writers.rest();
     await this.#window.kill();
     await this.#fixture.dispose();
-    this.#app.sessions.dispose();
+    this.#app.engineSessions.dispose();
   }
 
   #say(what: string): void {
@@ -288,12 +288,14 @@ class Round implements RoundResult {
   #lookWhetherWhole(): void {
     const { nodes } = this.#topology;
     // The machine is too busy for it: others may take it for dead.
-    if (nodes.some(({ answer }) => answer.kind === 'unreachable' && answer.reason === 'timeout')) {
+    if (
+      nodes.some(({ pollResult }) => pollResult.kind === 'unreachable' && pollResult.reason === 'timeout')
+    ) {
       this.#unsafeUntil = Number.POSITIVE_INFINITY;
       this.#brokenAt = Date.now();
     }
     if (this.#unsafeUntil !== Number.POSITIVE_INFINITY || this.#breaking > 0) return;
-    const isLater = nodes.every(({ answer }) => 'at' in answer && answer.at > this.#brokenAt);
+    const isLater = nodes.every(({ pollResult }) => 'at' in pollResult && pollResult.at > this.#brokenAt);
     const isWhole = isLater && lacking(this.#topology) === undefined;
     this.#wholeSince = isWhole ? (this.#wholeSince ?? Date.now()) : undefined;
     if (Date.now() - (this.#wholeSince ?? Date.now()) > CALM_MS[this.#plan.shape])
@@ -376,7 +378,7 @@ class Round implements RoundResult {
     const engine = await this.#fixture.engine();
     const { name, nodes } = this.#topology;
     // A start or failover backs up the data that it would overwrite. If it has said so, that backup is the user's.
-    const announced = (await listBackups(engine)).saved.filter(
+    const announced = (await listBackups(engine)).completed.filter(
       (one) => one.topology.name === name && this.#told.includes(`is in the backup “${one.name}”`),
     );
     await deleteBackups({ monitor: this.#app.monitor, operation: work() }, announced);
@@ -426,7 +428,7 @@ class Round implements RoundResult {
 
   /** What all data nodes have in common; those that differ stand side by side. */
   async #readSettings(): Promise<string> {
-    const nodes = this.#topology.nodes.filter((node) => node.answer.kind === 'data');
+    const nodes = this.#topology.nodes.filter((node) => node.pollResult.kind === 'data');
     const told = await Promise.all(
       nodes.map(async (node) => {
         const replies = (await this.#fixture.run(node, 'CONFIG', 'GET', ...SETTINGS)) as string[];

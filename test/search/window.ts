@@ -3,7 +3,7 @@ import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { Cancelled, errorMessage, Failure } from '../../src/core/model/failure';
 import type { Log } from '../../src/core/model/log';
 import { render } from '../../src/core/model/text';
-import { createHeadlessApplication, createMonitor } from '../../src/features';
+import { createEngineMonitor, createHeadlessApplication } from '../../src/features';
 import { randomNumbers } from '../lab/random';
 import { OPERATIONS } from './operations';
 import type { OperationKind } from './plan-round';
@@ -34,7 +34,7 @@ const tell = (told: WindowMessage): void => void process.send?.(told);
 const note = (words: string) => tell({ kind: 'log', words });
 const log: Log = { trace() {}, debug() {}, info: note, warn: note, error: note };
 
-const monitor = createMonitor({
+const monitor = createEngineMonitor({
   endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
   log,
 });
@@ -43,14 +43,14 @@ let cancel = new AbortController();
 
 async function operate({ operation, topologyId, seed }: Extract<Order, { kind: 'operate' }>): Promise<void> {
   cancel = new AbortController();
-  await monitor.relist();
+  await monitor.relistTopologies();
   const topology = await monitor.queryNodes(topologyId);
   if (!topology) throw new Error('there is no such topology');
   const window = {
     app,
     operation: {
       signal: cancel.signal,
-      step: (what: Parameters<typeof render>[0]) => tell({ kind: 'step', words: render(what) }),
+      reportStep: (what: Parameters<typeof render>[0]) => tell({ kind: 'step', words: render(what) }),
     },
     random: randomNumbers(seed),
     chose: (words: string) => tell({ kind: 'chose', words }),

@@ -89,7 +89,7 @@ export class Writers {
     for (let left = READ_TRIES; ; left--) {
       try {
         const connection = await this.#monitor.connectionTo(masterId);
-        const replies = await connection.batch(
+        const replies = await connection.runAllSettled(
           keys.map((key) => ['GET', key]),
           20_000,
         );
@@ -122,7 +122,7 @@ function ownerOf(topology: TopologySnapshot, key: string): NodeSnapshot | undefi
     );
     return (told.length > 0 ? told : topology.nodes).find((node) => node && observedRole(node) === 'master');
   }
-  const id = slotOwners(topology).owner[keySlot(key)];
+  const id = slotOwners(topology).ownerIdBySlot[keySlot(key)];
   return topology.nodes.find((node) => node.id === id);
 }
 
@@ -170,7 +170,7 @@ class Program {
       ...(replicas === undefined ? [] : [['WAIT', String(replicas), String(HAVE_IT_MS)]]),
     ];
     try {
-      const replies = await this.#connectionTo(to).batch(commands, WRITE_MS);
+      const replies = await this.#connectionTo(to).runAllSettled(commands, WRITE_MS);
       const reply = replies[asking ? 1 : 0];
       if (reply instanceof ServerError) throw reply;
       const write = { at: Date.now(), held: false };
@@ -206,8 +206,8 @@ class Program {
  * One time as master. Who loses the role and has it again later no longer has what it had acknowledged before: its
  * replication id is another one.
  */
-const reignOf = ({ id, answer }: NodeSnapshot): string =>
-  answer.kind === 'data' ? `${id} ${answer.replication.replicationId}` : id;
+const reignOf = ({ id, pollResult }: NodeSnapshot): string =>
+  pollResult.kind === 'data' ? `${id} ${pollResult.replication.replicationId}` : id;
 
 /** How many replicas a master has, those included that do not answer; undefined when that is not known. */
 function replicasOf(monitor: EngineMonitor, masterId: string): number | undefined {
@@ -215,8 +215,8 @@ function replicasOf(monitor: EngineMonitor, masterId: string): number | undefine
   if (!found) return undefined;
   const { node, topology } = found;
   if (topology.shape !== 'cluster')
-    return topology.nodes.filter(({ intended }) => intended !== 'sentinel').length - 1;
-  if (node.answer.kind !== 'data') return undefined;
-  const { cluster } = node.answer;
+    return topology.nodes.filter(({ intendedRole: intended }) => intended !== 'sentinel').length - 1;
+  if (node.pollResult.kind !== 'data') return undefined;
+  const { cluster } = node.pollResult;
   return cluster?.peers.filter(({ masterId: of }) => of === cluster.myId).length;
 }

@@ -2,8 +2,8 @@ import { describe, expect, it, vi } from 'vitest';
 import { Cancelled } from '../../src/core/model/failure';
 import { poll, retry, waitWhile } from '../../src/core/wait';
 
-const PATIENT = { timeoutMs: 60_000, everyMs: 1 };
-const OVER = { timeoutMs: 0, everyMs: 1 };
+const PATIENT = { timeoutMs: 60_000, intervalMs: 1 };
+const OVER = { timeoutMs: 0, intervalMs: 1 };
 
 describe('poll', () => {
   it('returns the first result that meets the condition', async () => {

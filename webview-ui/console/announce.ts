@@ -25,7 +25,7 @@ export function announceConsoleEntryChange(entry: ConsoleEntry, previous: Consol
   );
 }
 
-function sentencesOf({ reply, isCut, note, path }: ConsoleEntry): string[] {
+function sentencesOf({ reply, isCut: isTruncated, note, path }: ConsoleEntry): string[] {
   const replyStart = reply
     .slice(0, ANNOUNCED_REPLY_LIMITS.lines)
     .join('\n')
@@ -33,7 +33,7 @@ function sentencesOf({ reply, isCut, note, path }: ConsoleEntry): string[] {
   return [
     replyStart,
     replyStart !== reply.join('\n') && t('The rest of the reply is in the log.'),
-    isCut && t('The reply was truncated here.'),
+    isTruncated && t('The reply was truncated here.'),
     note && localize(note.what),
     note?.instead && t('Type on {0}: {1}', note.instead.node, note.instead.line),
     path && describeKeyPath(path),

@@ -23,25 +23,25 @@ export function completeConsoleInput(
   node: NodeSnapshot,
   { consoleModel: model, snapshot }: RenderContext,
 ): boolean {
-  const { draft } = model;
+  const { inputText: draft } = model;
   const index = tabCycle.findIndex(({ line }) => line === draft);
   if (index < 0) tabCycle = nodeCompletions(draft, node, snapshot);
   const nextCompletion = tabCycle[index + 1];
   if (nextCompletion) {
-    model.setDraft(nextCompletion.line);
+    model.setInputText(nextCompletion.line);
     announceToScreenReader(nextCompletion.name);
     return true;
   }
-  const matches = completeCommandName(model.commandsOf(node), draft);
+  const matches = completeCommandName(model.commandInfosOf(node), draft);
   if (matches.length === 0 || draft.endsWith(' ')) return false;
-  model.setDraft(`${matches[0]} `);
+  model.setInputText(`${matches[0]} `);
   announceToScreenReader(matches.slice(0, MAX_LISTED_COMPLETIONS).join(', '));
   return true;
 }
 
 /** What Tab would complete, or else the command's arguments. */
 export function completionHint(node: NodeSnapshot, { consoleModel: model, snapshot }: RenderContext): string {
-  const { draft } = model;
+  const { inputText: draft } = model;
   const [currentCompletion, ...remainingCompletions] = tabCycle.slice(
     Math.max(
       0,
@@ -52,7 +52,7 @@ export function completionHint(node: NodeSnapshot, { consoleModel: model, snapsh
     return remainingCompletions.length === 0
       ? currentCompletion.name
       : `${currentCompletion.name} · Tab: ${formatCompletions(remainingCompletions.map(({ name }) => name))}`;
-  const commands = model.commandsOf(node);
+  const commands = model.commandInfosOf(node);
   const matches = completeCommandName(commands, draft).map((name) => name.split(' ').at(-1) ?? '');
   if (matches.length > 0) return formatCompletions(matches);
   const command = findServerCommandInfo(commands, draft.trim().split(/\s+/, 2));

@@ -29,14 +29,14 @@ export const consoleToggle = ({ hasConsole, consoleNode, pageActions }: RenderCo
 export function consolePane(context: RenderContext): VNodeChild {
   const { consoleModel: model, consoleNode: node, snapshot, pageActions } = context;
   if (!node) return undefined;
-  model.setTarget(node, snapshot);
+  model.setTargetNode(node, snapshot);
   model.loadHistory();
-  const { paste } = model;
+  const { pasteController: paste } = model;
   const { review } = paste;
   const isReviewing = paste.state === 'review';
-  const height = model.persisted?.height;
+  const height = model.persistedState?.height;
   const problem =
-    model.failure ??
+    model.lastCallError ??
     (model.unsavedReason &&
       t('The latest commands are not saved for the report yet: {0}', model.unsavedReason));
   return el(
@@ -46,7 +46,7 @@ export function consolePane(context: RenderContext): VNodeChild {
       class: `console${isReviewing ? ' reviewing' : ''}${height === undefined ? '' : ' resized'}`,
       'aria-label': t('Console'),
       css: height === undefined ? {} : { '--height': `${height}px` },
-      after: fitConsoleToWindow,
+      afterRender: fitConsoleToWindow,
     },
     isReviewing && review
       ? pasteReviewPanel(review, context)
@@ -58,7 +58,7 @@ export function consolePane(context: RenderContext): VNodeChild {
       { key: 'prompt', class: 'prompt' },
       consoleNodeSelect(node, context),
       commandInput(node, context),
-      model.isRunning(node) &&
+      model.isCommandRunningOn(node) &&
         el(
           'span',
           { key: 'cancel', class: 'soon' },
@@ -97,7 +97,7 @@ const consoleNodeSelect = (
       key: 'node',
       'aria-label': t('Node'),
       on: { change: (event: Event) => pageActions.setConsoleNode((event.target as HTMLSelectElement).value) },
-      after: (select) => setFieldValue(select, selectedNode.id),
+      afterRender: (select) => setFieldValue(select, selectedNode.id),
     },
     ...snapshot.nodes
       .filter(hasContainer)
@@ -105,7 +105,7 @@ const consoleNodeSelect = (
         el(
           'option',
           { key: node.id, value: node.id },
-          `${shortNodeName(node, snapshot)}${model.modes[node.name] ?? ''}`,
+          `${shortNodeName(node, snapshot)}${model.modeByNodeName[node.name] ?? ''}`,
         ),
       ),
   );
@@ -116,15 +116,15 @@ function commandInput(node: NodeSnapshot, context: RenderContext): VNode {
   return el('textarea', {
     key: 'input',
     id: 'console-input',
-    rows: Math.min(4, model.draft.split('\n').length),
+    rows: Math.min(4, model.inputText.split('\n').length),
     wrap: 'off',
     spellcheck: 'false',
     autocomplete: 'off',
     'aria-label': t('Command for {0}', node.name),
     'aria-describedby': 'console-hint',
     on: {
-      focus: () => void model.commandsOf(node),
-      input: (event: InputEvent) => model.setDraft((event.target as HTMLTextAreaElement).value),
+      focus: () => void model.commandInfosOf(node),
+      input: (event: InputEvent) => model.setInputText((event.target as HTMLTextAreaElement).value),
       paste: (event: ClipboardEvent) => {
         if (!model.tryReviewPaste(event.clipboardData?.getData('text/plain') ?? '')) return;
         event.preventDefault();
@@ -137,11 +137,11 @@ function commandInput(node: NodeSnapshot, context: RenderContext): VNode {
         event.stopPropagation();
       },
     },
-    after: (area) => setFieldValue(area, model.draft),
+    afterRender: (area) => setFieldValue(area, model.inputText),
   });
 }
 
-function announcePasteReview({ paste: { state, review } }: ConsoleModel): void {
+function announcePasteReview({ pasteController: { state, review } }: ConsoleModel): void {
   if (state === 'review' && review) announceToScreenReader(pasteReviewSummary(review));
 }
 
@@ -157,16 +157,16 @@ function onInputKeyDown(event: KeyboardEvent, node: NodeSnapshot, context: Rende
   else if (key === 'Enter') {
     followLatestConsoleEntry();
     // No server knows this word: it is redis-cli that ends on it.
-    if (model.draft.trim().toLowerCase() === 'exit') {
+    if (model.inputText.trim().toLowerCase() === 'exit') {
       model.resetInput();
       context.pageActions.showConsole(false);
-    } else if (model.draft.trim() !== '') {
+    } else if (model.inputText.trim() !== '') {
       void model.submit(node);
       announcePasteReview(model);
     }
     // A key that is held down confirms nothing.
-    else if (!event.repeat) void model.paste.confirm();
-  } else if ((key === 'ArrowUp' || key === 'ArrowDown') && !model.draft.includes('\n'))
+    else if (!event.repeat) void model.pasteController.runTickedCommands();
+  } else if ((key === 'ArrowUp' || key === 'ArrowDown') && !model.inputText.includes('\n'))
     model.recallHistoryLine(key === 'ArrowUp' ? -1 : 1);
   else return key === 'Tab' && completeConsoleInput(node, context);
   return true;
@@ -174,18 +174,20 @@ function onInputKeyDown(event: KeyboardEvent, node: NodeSnapshot, context: Rende
 
 function inputHint(node: NodeSnapshot, context: RenderContext): string {
   const { consoleModel: model } = context;
-  const waitingCount = model.queues.waitingLines(node.id).length;
-  if (model.hasDisplacedDraft) return t('What you had typed comes back after you run this line.');
-  if (model.draft.trim() !== '') return completionHint(node, context);
-  if (model.paste.state === 'review') {
-    if (!model.paste.review) return t('Reading the pasted text…');
-    const obstacle = model.paste.review.tickedCommands.find((one) => one.obstacle)?.obstacle;
+  const waitingCount = model.lineQueues.waitingLines(node.id).length;
+  if (model.hasStashedInput) return t('What you had typed comes back after you run this line.');
+  if (model.inputText.trim() !== '') return completionHint(node, context);
+  if (model.pasteController.state === 'review') {
+    if (!model.pasteController.review) return t('Reading the pasted text…');
+    const obstacle = model.pasteController.review.tickedCommands.find(
+      (one) => one.whyCannotRun,
+    )?.whyCannotRun;
     if (obstacle) return t('Cannot run yet: {0}', localize(obstacle));
-    return model.paste.canRun
+    return model.pasteController.canRun
       ? t('Enter runs the ticked commands · Esc edits the text')
       : t('Esc edits the text');
   }
   if (waitingCount > 0) return t('Commands waiting for their turn: {0}', waitingCount);
-  if (model.queues.isBusy(node.id)) return t('Waiting for the reply…');
+  if (model.lineQueues.isBusy(node.id)) return t('Waiting for the reply…');
   return t('Enter runs · Tab completes · ↑ recalls · Esc cancels');
 }

@@ -1,5 +1,5 @@
 import { observedPartitionOf, successorAcrossPartition } from '../../src/core/model/health/sides';
-import { awaitsManualWiring } from '../../src/core/model/manual-mode';
+import { awaitsManualSetup } from '../../src/core/model/manual-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import {
   authoritativeMaster,
@@ -39,7 +39,7 @@ export function consoleNodeOf(
     );
   if (mayStillBeMaster(currentNode, snapshot)) return currentNode;
   // A learner who has just made this node a replica wants to look at it next.
-  if (!master || isConsoleNodePicked || awaitsManualWiring(snapshot)) return currentNode;
+  if (!master || isConsoleNodePicked || awaitsManualSetup(snapshot)) return currentNode;
   return model.canSwitchNode(currentNode, master) ? master : currentNode;
 }
 
@@ -48,7 +48,7 @@ export function consoleNodeOf(
  * will be.
  */
 export function isCurrentMaster(id: string, snapshot: TopologySnapshot): boolean {
-  if (awaitsManualWiring(snapshot)) return false;
+  if (awaitsManualSetup(snapshot)) return false;
   return snapshot.shape === 'cluster'
     ? topologyStructure(snapshot).shards.some(({ master }) => master?.id === id)
     : authoritativeMaster(snapshot)?.id === id;

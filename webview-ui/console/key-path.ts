@@ -39,10 +39,10 @@ export function describeKeyPath(path: KeyRoute): string {
 
 /** The badge on a node that the key of the last command has passed. */
 export function keyPathBadge(
-  { name, answer }: NodeSnapshot,
+  { name, pollResult }: NodeSnapshot,
   { consoleModel: model, consoleNode }: RenderContext,
 ): VNode | undefined {
-  const path = consoleNode && answer.kind === 'data' ? model.latestEntry?.path : undefined;
+  const path = consoleNode && pollResult.kind === 'data' ? model.latestEntry?.path : undefined;
   const index = path?.stops.findLastIndex(({ node }) => node === name) ?? -1;
   const stop = path?.stops[index];
   if (!path || !stop) return undefined;

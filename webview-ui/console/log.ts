@@ -60,7 +60,7 @@ export const consoleLog = memoizeLast(
         tabindex: '0',
         on: { wheel: stopFollowing, pointerdown: stopFollowing, keydown: stopFollowing, scroll: onScroll },
         // A new log is not in the document yet.
-        after: (log) => queueMicrotask(() => scrollToLatest(log)),
+        afterRender: (log) => queueMicrotask(() => scrollToLatest(log)),
       },
       entries.length === 0
         ? el(
@@ -117,7 +117,7 @@ function entryItem(
   model: ConsoleModel,
   pageActions: PageActions,
 ): VNode {
-  const { id, by, line, state, reply, isCut, stream, note, path } = entry;
+  const { id, by, line, state, reply, isCut: isTruncated, stream, note, path } = entry;
   const isStreaming = stream && state === 'running';
   return el(
     'li',
@@ -144,7 +144,7 @@ function entryItem(
         ...replyParts(id, reply, nodeNames),
       ),
     isStreaming && stopStreamControl(entry, model),
-    isCut &&
+    isTruncated &&
       el('p', { key: 'cut', class: 'remark' }, t('The reply was cut here. A terminal shows all of it.')),
     state === 'checking' && el('p', { key: 'checking', class: 'remark dim soon' }, t('Checking the effect…')),
     note && !note.isReading && noteItem(note, entry, isRecent, pageActions),
@@ -171,10 +171,10 @@ function noteItem(
     `${localize(what)} `,
     instead &&
       link(t('Type on {0}: {1}', instead.node, instead.line), () =>
-        pageActions.proposeCommand(instead.node, instead.line),
+        pageActions.prefillConsole(instead.node, instead.line),
       ),
     needsPassword &&
-      link(t('Copy Password'), () => pageActions.call({ name: 'topology', action: 'copyPassword' })),
+      link(t('Copy Password'), () => pageActions.runCommand({ name: 'topology', action: 'copyPassword' })),
     needsTerminal &&
       link(t('Send to Terminal'), () =>
         pageActions.openInTerminal(node, line.includes(SECRET_MASK) ? undefined : line),

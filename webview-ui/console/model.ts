@@ -33,33 +33,33 @@ const withoutCleared = memoizeLast(
 /** The page's side of the console: the entries, the input, and the servers' command lists. */
 export class ConsoleModel {
   entries: readonly ConsoleEntry[] = [];
-  modes: ConsoleUpdate['modes'] = {};
+  modeByNodeName: ConsoleUpdate['promptSuffixByNode'] = {};
   unsavedReason: string | undefined;
   /** Why the last call failed. */
-  failure: string | undefined;
+  lastCallError: string | undefined;
   /** The text in the input. It may hold a password, so VS Code is never asked to keep it. */
-  draft = '';
+  inputText = '';
   /** The last command that was typed since the page was loaded. The diagram shows the path of its key. */
   latestEntry: ConsoleEntry | undefined;
-  readonly paste = new PasteController({
+  readonly pasteController = new PasteController({
     pasteContext: () => this.pasteContext(),
-    modes: () => this.modes,
+    modeByNodeName: () => this.modeByNodeName,
     send: ({ node, line }) => {
-      this.failure = undefined;
-      return this.queues.run(node.id, { line, isPasted: true });
+      this.lastCallError = undefined;
+      return this.lineQueues.run(node.id, { line, isPasted: true });
     },
     cancel: (node) => this.cancel(node),
-    rememberNodeAliases: (names) => this.persist({ names: { ...this.persisted?.names, ...names } }),
+    rememberNodeAliases: (names) => this.persist({ names: { ...this.persistedState?.names, ...names } }),
     onChange: () => this.onInputChanged(),
   });
-  readonly queues = new ConsoleLineQueues((node, line) => this.send(node, line));
+  readonly lineQueues = new ConsoleLineQueues((node, line) => this.send(node, line));
   private target: { readonly current: NodeSnapshot; readonly topology: TopologySnapshot } | undefined;
   /** The topology when the path of the latest key became known. */
   private topologyAtLatestKeyPath: TopologySnapshot | undefined;
   /** Whether the draft has pasted lines, which are reviewed before they run. */
   private hasPastedLines = false;
   /** The draft that a proposed command has displaced. */
-  private displacedDraft: { readonly node: string; readonly draft: string } | undefined;
+  private displacedDraft: { readonly node: string; readonly inputText: string } | undefined;
   private proposedLine: string | undefined;
   private saveTimer: ReturnType<typeof setTimeout> | undefined;
   private savedUnsentInput = '';
@@ -81,20 +81,20 @@ export class ConsoleModel {
     /** Called when there is news about a command that was typed here. */
     private readonly onProgress: (entry: ConsoleEntry, previous: ConsoleEntry | undefined) => void,
     private readonly onPersist: (change: PersistedConsole) => void = () => {},
-    public persisted?: PersistedConsole | undefined,
+    public persistedState?: PersistedConsole | undefined,
   ) {}
 
   /** The entries in the log. Those that were cleared away are still in the history and the report. */
   get visibleEntries(): readonly ConsoleEntry[] {
-    return withoutCleared(this.entries, this.persisted?.cleared);
+    return withoutCleared(this.entries, this.persistedState?.cleared);
   }
 
-  get hasDisplacedDraft(): boolean {
+  get hasStashedInput(): boolean {
     return this.displacedDraft !== undefined;
   }
 
   /** Called whenever the console is drawn. */
-  setTarget(current: NodeSnapshot, topology: TopologySnapshot): void {
+  setTargetNode(current: NodeSnapshot, topology: TopologySnapshot): void {
     this.target = { current, topology };
   }
 
@@ -106,7 +106,7 @@ export class ConsoleModel {
     if (isKeyPathOutdated(path, this.topologyAtLatestKeyPath, topology)) this.latestEntry = undefined;
   }
 
-  isRunning({ name }: NodeSnapshot): boolean {
+  isCommandRunningOn({ name }: NodeSnapshot): boolean {
     return this.entries.some(({ node, state, stream }) => node === name && state === 'running' && !stream);
   }
 
@@ -116,25 +116,30 @@ export class ConsoleModel {
    */
   canSwitchNode(from: NodeSnapshot, to: NodeSnapshot): boolean {
     const isIdle =
-      this.draft === '' &&
-      this.paste.state === 'none' &&
-      !this.queues.isBusy(from.id) &&
-      !this.isRunning(from);
-    return this.replayState === 'done' && isIdle && !this.modes[from.name] && !this.modes[to.name];
+      this.inputText === '' &&
+      this.pasteController.state === 'none' &&
+      !this.lineQueues.isBusy(from.id) &&
+      !this.isCommandRunningOn(from);
+    return (
+      this.replayState === 'done' &&
+      isIdle &&
+      !this.modeByNodeName[from.name] &&
+      !this.modeByNodeName[to.name]
+    );
   }
 
   persist(change: PersistedConsole): void {
-    this.persisted = { ...this.persisted, ...change };
+    this.persistedState = { ...this.persistedState, ...change };
     this.onPersist(change);
     this.redraw();
   }
 
   clear(): void {
-    this.failure = undefined;
+    this.lastCallError = undefined;
     this.persist({ cleared: this.entries.flatMap(({ id, state }) => (state === 'running' ? [] : id)) });
   }
 
-  applyUpdate({ entries, modes, unsaved }: ConsoleUpdate): void {
+  applyUpdate({ entries, promptSuffixByNode: modes, saveError: unsaved }: ConsoleUpdate): void {
     for (const entry of entries) {
       if (entry.state === 'running') this.startedEntryIds.add(entry.id);
       if ((entry.state === 'running' && !entry.stream) || entry.id === this.latestEntry?.id)
@@ -149,7 +154,7 @@ export class ConsoleModel {
         );
     }
     this.entries = mergeConsoleEntries(this.entries, entries).slice(-MAX_CONSOLE_ENTRIES);
-    this.modes = modes;
+    this.modeByNodeName = modes;
     this.unsavedReason = unsaved;
   }
 
@@ -164,7 +169,7 @@ export class ConsoleModel {
     }).then((unsent) => {
       if (!hasSavedInputBefore && typeof unsent === 'string' && unsent !== '') {
         this.savedUnsentInput = unsent;
-        this.setDraft([unsent, this.draft].filter(Boolean).join('\n'));
+        this.setInputText([unsent, this.inputText].filter(Boolean).join('\n'));
       }
       if (this.replayState !== 'asked') return;
       this.replayState = 'done';
@@ -173,9 +178,9 @@ export class ConsoleModel {
   }
 
   /** A node's commands; none until they have been fetched. */
-  commandsOf({ id, answer }: NodeSnapshot): readonly ServerCommandInfo[] {
-    if (!('server' in answer)) return [];
-    const { runId } = answer.server;
+  commandInfosOf({ id, pollResult }: NodeSnapshot): readonly ServerCommandInfo[] {
+    if (!('server' in pollResult)) return [];
+    const { runId } = pollResult.server;
     if (!this.commandListsByRunId.has(runId)) {
       this.commandListsByRunId.set(runId, []);
       this.fetchingRunIds.add(runId);
@@ -189,9 +194,9 @@ export class ConsoleModel {
     return this.commandListsByRunId.get(runId) ?? EMPTY.commands;
   }
 
-  setDraft(draft: string): void {
-    if (this.draft === '') this.forgetFailedFetches();
-    this.draft = draft;
+  setInputText(draft: string): void {
+    if (this.inputText === '') this.forgetFailedFetches();
+    this.inputText = draft;
     this.hasPastedLines &&= draft !== '';
     this.historyCursor = undefined;
     this.onInputChanged();
@@ -199,16 +204,16 @@ export class ConsoleModel {
 
   /** Puts a proposed command into the input. What the user had typed returns after it. */
   proposeLine(line: string): void {
-    if (this.draft.trim() !== '' && this.draft !== this.proposedLine) {
+    if (this.inputText.trim() !== '' && this.inputText !== this.proposedLine) {
       const node = this.target?.current.name ?? '';
       const earlierDrafts = this.displacedDraft
-        ? [this.withPromptIfOtherNode(this.displacedDraft.node, this.displacedDraft.draft)]
+        ? [this.withPromptIfOtherNode(this.displacedDraft.node, this.displacedDraft.inputText)]
         : [];
-      this.displacedDraft = { node, draft: [this.draft, ...earlierDrafts].join('\n') };
+      this.displacedDraft = { node, inputText: [this.inputText, ...earlierDrafts].join('\n') };
     }
     this.proposedLine = line;
     this.hasPastedLines = false;
-    this.setDraft(line);
+    this.setInputText(line);
   }
 
   /** Moves through the earlier lines, beyond the newest of which is the draft. */
@@ -217,32 +222,32 @@ export class ConsoleModel {
       ({ by, line }) => by === 'user' && !line.includes(SECRET_MASK) && !line.endsWith('…'),
     );
     const lines = typedEntries.map(({ line }) => line).filter((line, i, all) => line !== all[i + 1]);
-    this.historyCursor ??= { lines: [...lines, this.draft], at: lines.length };
+    this.historyCursor ??= { lines: [...lines, this.inputText], at: lines.length };
     const line = this.historyCursor.lines[this.historyCursor.at + direction];
     if (line === undefined) return;
     this.historyCursor.at += direction;
-    this.draft = line;
+    this.inputText = line;
     this.redraw();
   }
 
   /** Runs the draft's lines in order; those that are not sent return to the input. Lines from a tutorial are reviewed first. */
   async submit(node: NodeSnapshot): Promise<void> {
-    const { draft, paste } = this;
+    const { inputText: draft, pasteController: paste } = this;
     const needsReview = this.hasPastedLines || hasPromptOrShellProgram(draft);
-    this.failure =
+    this.lastCallError =
       needsReview && paste.state === 'running'
         ? t('Wait for the pasted commands to finish, or stop them.')
         : undefined;
-    if (this.failure) return this.redraw();
+    if (this.lastCallError) return this.redraw();
     // The input is emptied last, because it keeps the console on its node.
     if (needsReview || /^\s*(clear|cls)\s*$/i.test(draft)) {
-      if (needsReview) paste.add(draft);
+      if (needsReview) paste.addForReview(draft);
       else this.clear();
       return this.resetInput();
     }
     if (paste.state === 'review') paste.show('paused');
     const lines = draft.split('\n').filter((line) => !/^\s*(#|$)/.test(line));
-    const results = Promise.all(lines.map((line) => this.queues.run(node.id, { line, isPasted: false })));
+    const results = Promise.all(lines.map((line) => this.lineQueues.run(node.id, { line, isPasted: false })));
     this.resetInput();
     const outcomes = await results;
     const unsent = lines.filter((_, i) => outcomes[i] === 'unsent');
@@ -253,17 +258,17 @@ export class ConsoleModel {
   /** Esc: ends the nearest thing that is going on. @returns whether there was one */
   interrupt(node: NodeSnapshot): boolean {
     const stream = this.entries.findLast((entry) => entry.stream && entry.state === 'running');
-    if (this.paste.state === 'running') this.paste.stop();
-    else if (this.isRunning(node) || this.queues.isBusy(node.id)) this.cancel(node);
-    else if (this.draft !== '' || this.displacedDraft) this.resetInput();
-    else if (this.paste.state === 'review') this.editPaste();
+    if (this.pasteController.state === 'running') this.pasteController.stop();
+    else if (this.isCommandRunningOn(node) || this.lineQueues.isBusy(node.id)) this.cancel(node);
+    else if (this.inputText !== '' || this.displacedDraft) this.resetInput();
+    else if (this.pasteController.state === 'review') this.editPaste();
     else if (stream) this.stopStream(stream.id);
     else return false;
     return true;
   }
 
   cancel({ id }: NodeSnapshot): void {
-    this.queues.dropWaitingLines(id);
+    this.lineQueues.dropWaitingLines(id);
     void this.call({ name: 'console', action: 'cancel', node: id });
   }
 
@@ -273,35 +278,35 @@ export class ConsoleModel {
 
   /** @returns whether the text goes to review; otherwise it belongs into the input */
   tryReviewPaste(text: string): boolean {
-    if (this.draft.trim() !== '' || this.paste.state === 'running') {
+    if (this.inputText.trim() !== '' || this.pasteController.state === 'running') {
       this.hasPastedLines ||= text.trim().includes('\n');
       return false;
     }
-    if (!this.paste.needsReview(text)) return false;
-    this.failure = undefined;
-    this.paste.add(text);
+    if (!this.pasteController.needsReview(text)) return false;
+    this.lastCallError = undefined;
+    this.pasteController.addForReview(text);
     return true;
   }
 
   editPaste(): void {
-    const { unsentText } = this.paste;
-    this.paste.discard();
-    this.setDraft([unsentText, this.draft].filter(Boolean).join('\n'));
-    this.hasPastedLines = this.draft !== '';
+    const { unsentText } = this.pasteController;
+    this.pasteController.discard();
+    this.setInputText([unsentText, this.inputText].filter(Boolean).join('\n'));
+    this.hasPastedLines = this.inputText !== '';
   }
 
   private pasteContext(): PastedTextContext | undefined {
     if (!this.target) return undefined;
     const { current, topology } = this.target;
-    const source = [current, ...topology.nodes].find(({ answer }) => answer.kind === 'data');
-    const list = source ? this.commandsOf(source) : EMPTY.commands;
+    const source = [current, ...topology.nodes].find(({ pollResult }) => pollResult.kind === 'data');
+    const list = source ? this.commandInfosOf(source) : EMPTY.commands;
     const isFetching =
-      source && 'server' in source.answer && this.fetchingRunIds.has(source.answer.server.runId);
+      source && 'server' in source.pollResult && this.fetchingRunIds.has(source.pollResult.server.runId);
     return {
       topology,
       consoleNode: current,
       list: isFetching ? undefined : list,
-      remembered: this.persisted?.names ?? EMPTY.names,
+      rememberedNodeNames: this.persistedState?.names ?? EMPTY.names,
     };
   }
 
@@ -310,16 +315,16 @@ export class ConsoleModel {
     this.displacedDraft = undefined;
     this.hasPastedLines = false;
     this.returnedLineCount = 0;
-    this.setDraft(
-      displacedDraft ? this.withPromptIfOtherNode(displacedDraft.node, displacedDraft.draft) : '',
+    this.setInputText(
+      displacedDraft ? this.withPromptIfOtherNode(displacedDraft.node, displacedDraft.inputText) : '',
     );
   }
 
   /** Puts lines before what is being typed, and after those that have just returned. */
   private returnToInput(node: string, lines: readonly string[]): void {
-    const draftLines = this.draft === '' ? [] : this.draft.split('\n');
-    this.failure ??= t('The lines that were not sent are back in the input.');
-    this.setDraft(
+    const draftLines = this.inputText === '' ? [] : this.inputText.split('\n');
+    this.lastCallError ??= t('The lines that were not sent are back in the input.');
+    this.setInputText(
       draftLines
         .toSpliced(this.returnedLineCount, 0, this.withPromptIfOtherNode(node, lines.join('\n')))
         .join('\n'),
@@ -345,12 +350,12 @@ export class ConsoleModel {
     this.saveTimer ??= setTimeout(() => {
       this.saveTimer = undefined;
       const queued = (this.target?.topology.nodes ?? []).map(({ id, name }) =>
-        this.withPromptIfOtherNode(name, this.queues.waitingLines(id).join('\n')),
+        this.withPromptIfOtherNode(name, this.lineQueues.waitingLines(id).join('\n')),
       );
       const displacedLines =
         this.displacedDraft &&
-        this.withPromptIfOtherNode(this.displacedDraft.node, this.displacedDraft.draft);
-      const unsent = [...queued, this.paste.unsentText, this.draft, displacedLines]
+        this.withPromptIfOtherNode(this.displacedDraft.node, this.displacedDraft.inputText);
+      const unsent = [...queued, this.pasteController.unsentText, this.inputText, displacedLines]
         .filter(Boolean)
         .join('\n');
       if (unsent !== this.savedUnsentInput) void this.call({ name: 'console', action: 'keep', unsent });
@@ -375,7 +380,7 @@ export class ConsoleModel {
     const result = await this.callHost(call);
     if (result.ok) return result.value;
     onFailure?.();
-    this.failure = result.message;
+    this.lastCallError = result.message;
     this.redraw();
     return undefined;
   }

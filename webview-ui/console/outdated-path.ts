@@ -5,10 +5,10 @@ import type { KeyRoute } from '../../src/learn/console/entry';
 
 /** Differs once a node has restarted, taken another master's data, or gained or lost the slot. Undefined without a reply. */
 function dataFingerprintOf(node: NodeSnapshot, { slot }: KeyRoute): string | undefined {
-  const { answer } = node;
-  if (answer.kind !== 'data') return undefined;
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data') return undefined;
   const hasSlot = slot !== undefined && includesSlot(claimedSlotsOf(node), slot);
-  return [answer.server.runId, answer.replication.replicationId, hasSlot].join(' ');
+  return [pollResult.server.runId, pollResult.replication.replicationId, hasSlot].join(' ');
 }
 
 /**

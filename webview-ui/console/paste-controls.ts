@@ -48,7 +48,7 @@ export function pasteNodeSelect(
       key: 'node',
       'aria-label': t('Node for {0}', label),
       on: { change: onChange },
-      after: (select) => setFieldValue(select, selectedNode?.name ?? ''),
+      afterRender: (select) => setFieldValue(select, selectedNode?.name ?? ''),
     },
     !selectedNode && el('option', { key: '', value: '' }, t('Choose…')),
     ...nodes.filter(hasContainer).map((node) => {

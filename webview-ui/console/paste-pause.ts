@@ -28,8 +28,8 @@ export const multipleMastersWarning = ({ masters }: PasteReview): VNodeChild =>
 
 /** The panel below the log while the run waits for the user. */
 export function pastePausePanel(pause: ReachedPause, review: PasteReview, context: RenderContext): VNode {
-  const { paste } = context.consoleModel;
-  const { state, node, action, isMismatch, instead } = pause;
+  const { pasteController: paste } = context.consoleModel;
+  const { state, node, action, isRoleMismatch: isMismatch, alternativeMatch: instead } = pause;
   const awaitsUserAction = state === 'open' || state === 'early';
   return el(
     'div',
@@ -71,7 +71,7 @@ function pauseStateLabel(state: PastePauseState): string {
 
 function pauseActionButton(
   pause: ReachedPause,
-  { pageActions, consoleModel: { paste } }: RenderContext,
+  { pageActions, consoleModel: { pasteController: paste } }: RenderContext,
 ): VNodeChild {
   const { node, line = '', state } = pause;
   if (!node || pause.action === 'wait') return undefined;
@@ -79,13 +79,13 @@ function pauseActionButton(
     return pasteActionButton(
       'act',
       `${node.name}> ${line}`,
-      () => pageActions.proposeCommand(node.name, line),
-      !pause.instead,
+      () => pageActions.prefillConsole(node.name, line),
+      !pause.alternativeMatch,
     );
   const action = pause.action === 'start' && node.container?.state === 'paused' ? 'unpause' : pause.action;
   const run = (): void => {
     paste.pinPauseNode(pause, node);
-    pageActions.call({ name: 'node', node: node.id, action });
+    pageActions.runCommand({ name: 'node', node: node.id, action });
   };
   return pasteActionButton('act', t('{0} {1}', actionLabel(action), node.name), run, true, state === 'early');
 }

@@ -27,7 +27,11 @@ const MAX_SHOWN_CHARACTERS = 2000;
 const truncateLine = (line: string): string =>
   line.length > MAX_SHOWN_CHARACTERS ? `${line.slice(0, MAX_SHOWN_CHARACTERS)}…` : line;
 
-export const pasteReviewSummary = ({ commands, commandsAfterPause, leftOut }: PasteReview): string =>
+export const pasteReviewSummary = ({
+  commands,
+  commandsAfterPause,
+  skippedLines: leftOut,
+}: PasteReview): string =>
   leftOut.length === 0
     ? t('Found {0} commands', commands.length + commandsAfterPause.length)
     : t(
@@ -39,11 +43,18 @@ export const pasteReviewSummary = ({ commands, commandsAfterPause, leftOut }: Pa
 /** What a paste would do, in place of the log. */
 export function pasteReviewPanel(review: PasteReview, context: RenderContext): VNode {
   const { consoleModel: model } = context;
-  const { paste } = model;
-  const { commands, tickedCommands, mentionedServers, leftOut, pause, commandsAfterPause } = review;
+  const { pasteController: paste } = model;
+  const {
+    commands,
+    tickedCommands,
+    mentionedServers,
+    skippedLines: leftOut,
+    nextPause: pause,
+    commandsAfterPause,
+  } = review;
   const run = (): void => {
     followLatestConsoleEntry();
-    void paste.confirm();
+    void paste.runTickedCommands();
   };
   const serversToChooseFor = serversToAskAbout(review).sort(byLabel);
   const matchedServers = mentionedServers
@@ -146,7 +157,7 @@ const tooLargeWarning = (): VNode =>
 
 /** This warning comes first, so that nobody runs the rest in the belief that it builds the tutorial's topology. */
 function skippedSetupLinesWarning(leftOut: readonly SkippedPasteLine[]): VNodeChild {
-  const lines = leftOut.filter(({ matters }) => matters);
+  const lines = leftOut.filter(({ affectsTopology: matters }) => matters);
   return (
     lines.length > 0 &&
     el(
@@ -166,7 +177,7 @@ function skippedSetupLinesWarning(leftOut: readonly SkippedPasteLine[]): VNodeCh
 
 /** One line below the log while pasted commands run, or after they have stopped. */
 export function pasteProgressLine(review: PasteReview, context: RenderContext): VNode {
-  const { paste } = context.consoleModel;
+  const { pasteController: paste } = context.consoleModel;
   if (paste.reachedPause) return pastePausePanel(paste.reachedPause, review, context);
   const isRunning = paste.state === 'running';
   return el(
@@ -176,7 +187,7 @@ export function pasteProgressLine(review: PasteReview, context: RenderContext): 
       'span',
       { role: isRunning ? undefined : 'status' },
       isRunning
-        ? t('Running pasted commands: {0} left', paste.steps.length)
+        ? t('Running pasted commands: {0} left', paste.remainingLines.length)
         : t(
             'Pasted commands that have not run: {0}',
             review.tickedCommands.length + review.commandsAfterPause.length,
@@ -204,7 +215,7 @@ const serverSelect = (
   { snapshot, pageActions, consoleModel: model }: RenderContext,
 ): VNode =>
   pasteNodeSelect(serverLabel(server), server.node, snapshot, ({ name }) => {
-    model.paste.text.assignNode(server.aliases, name);
+    model.pasteController.pastedText.assignNode(server.aliases, name);
     pageActions.redraw();
   });
 
@@ -224,9 +235,20 @@ function commandRow(
 
   { snapshot, pageActions, consoleModel: model }: RenderContext,
 ): VNode {
-  const { id, isChecked, nodes, line, database, replaced, target, obstacle, caution, remark } = command;
+  const {
+    id,
+    isChecked,
+    nodes,
+    line,
+    database,
+    replacedWords: replaced,
+    argumentNode: target,
+    whyCannotRun: obstacle,
+    reasonToSkip: caution,
+    remark,
+  } = command;
   const onChange = (event: Event): void => {
-    model.paste.text.setTicked(id, (event.target as HTMLInputElement).checked);
+    model.pasteController.pastedText.setTicked(id, (event.target as HTMLInputElement).checked);
     pageActions.redraw();
   };
   const syncChecked = (checkbox: Element): void => {
@@ -234,7 +256,7 @@ function commandRow(
   };
   const isOnAllSentinels =
     nodes.length > 1 &&
-    command.node?.intended === 'sentinel' &&
+    command.node?.intendedRole === 'sentinel' &&
     nodes.length === sentinelNodes(snapshot).length;
   const prompt = isOnAllSentinels ? t('on all sentinels') : nodes.map(({ name }) => name).join(', ') || '?';
   const warning = isChecked ? (obstacle ?? caution) : (caution ?? obstacle);
@@ -249,7 +271,7 @@ function commandRow(
     el(
       'label',
       {},
-      el('input', { type: 'checkbox', on: { change: onChange }, after: syncChecked }),
+      el('input', { type: 'checkbox', on: { change: onChange }, afterRender: syncChecked }),
       el(
         'span',
         {},

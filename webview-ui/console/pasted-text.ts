@@ -18,18 +18,19 @@ import { type PastePlan, type PlannedPasteCommand, planPaste } from '../../src/l
 import { parsePastedText } from '../../src/learn/paste/read-paste';
 import { memoizeLast } from '../rendering/memo';
 
-export interface PastedTextContext extends Omit<PasteContext, 'chosenNodeNames' | 'list' | 'progress'> {
+export interface PastedTextContext
+  extends Omit<PasteContext, 'chosenNodeNames' | 'commandList' | 'progress'> {
   /** Undefined while it is being fetched. */
-  readonly list: PasteContext['list'] | undefined;
+  readonly list: PasteContext['commandList'] | undefined;
 }
 
 export interface PasteReview extends PastePlan {
-  readonly leftOut: readonly SkippedPasteLine[];
+  readonly skippedLines: readonly SkippedPasteLine[];
   /** The commands that would run now. */
   readonly tickedCommands: readonly PlannedPasteCommand[];
   /** The commands after the pause. */
   readonly commandsAfterPause: readonly PlannedPasteCommand[];
-  readonly paste: ParsedPaste;
+  readonly parsedPaste: ParsedPaste;
 }
 
 /**
@@ -38,7 +39,7 @@ export interface PasteReview extends PastePlan {
  */
 export class PastedText {
   /** The first list stays: with another, other lines might count as commands, and their ids would shift. */
-  private commandList: PasteContext['list'] | undefined;
+  private commandList: PasteContext['commandList'] | undefined;
   private chosenNodes: NodeNameByAlias = {};
   private progress = INITIAL_PASTE_PROGRESS;
   private readonly parseMemoized = memoizeLast(parsePastedText);
@@ -49,15 +50,15 @@ export class PastedText {
       progress: PasteProgress,
       topology: PastedTextContext['topology'],
       currentNode: PastedTextContext['consoleNode'],
-      commandList: PasteContext['list'],
+      commandList: PasteContext['commandList'],
       rememberedNodes: NodeNameByAlias,
     ) =>
       planPaste(paste, {
         topology,
         consoleNode: currentNode,
-        list: commandList,
+        commandList,
         chosenNodeNames: chosenNodes,
-        remembered: rememberedNodes,
+        rememberedNodeNames: rememberedNodes,
         progress,
       }),
   );
@@ -65,7 +66,12 @@ export class PastedText {
   constructor(public source: string) {}
 
   /** Undefined until the server's commands are known, without which prose cannot be told from them. */
-  review({ topology, consoleNode, remembered, ...rest }: PastedTextContext): PasteReview | undefined {
+  buildReview({
+    topology,
+    consoleNode,
+    rememberedNodeNames: remembered,
+    ...rest
+  }: PastedTextContext): PasteReview | undefined {
     // While the nodes are starting, none has a list.
     if (!this.commandList || (this.commandList.length === 0 && this.progress === INITIAL_PASTE_PROGRESS))
       this.commandList = rest.list;
@@ -81,8 +87,10 @@ export class PastedText {
       commandList,
       remembered,
     );
-    const { pause } = plan;
-    const commandsAfterPause = plan.commands.filter(({ at }) => pause && at >= pause.before);
+    const { nextPause: pause } = plan;
+    const commandsAfterPause = plan.commands.filter(
+      ({ commandIndex: at }) => pause && at >= pause.nextCommandIndex,
+    );
     const commands = plan.commands.slice(0, plan.commands.length - commandsAfterPause.length);
     const ticked = commands.filter(({ isChecked }) => isChecked);
     return {
@@ -90,8 +98,8 @@ export class PastedText {
       commands,
       tickedCommands: ticked,
       commandsAfterPause,
-      paste,
-      leftOut: paste.skippedLines,
+      parsedPaste: paste,
+      skippedLines: paste.skippedLines,
     };
   }
 
@@ -110,18 +118,24 @@ export class PastedText {
   }
 
   markDone(ids: readonly string[]): void {
-    this.progress = { ...this.progress, done: new Set([...this.progress.done, ...ids]) };
+    this.progress = { ...this.progress, doneIds: new Set([...this.progress.doneIds, ...ids]) };
   }
 
-  markPausePassed({ id, before, action, node, isMismatch }: PastePause): void {
+  markPausePassed({
+    id,
+    nextCommandIndex: before,
+    action,
+    node,
+    isRoleMismatch: isMismatch,
+  }: PastePause): void {
     if (isMismatch) this.setTicked(`${before}.0`, false);
     this.markDone([id]);
     const startedNode = action === 'start' || action === 'restart' ? node?.name : undefined;
-    this.progress = { ...this.progress, from: before, started: startedNode };
+    this.progress = { ...this.progress, resumeIndex: before, startedNodeName: startedNode };
   }
 
   /** Makes sure that nothing that is left runs or pauses, unless the user ticks it again. */
-  skipRemaining({ commands, commandsAfterPause, paste }: PasteReview): void {
+  skipRemaining({ commands, commandsAfterPause, parsedPaste: paste }: PasteReview): void {
     this.markDone(paste.lifecycleSteps.map((_, i) => pastePauseId(i)));
     const ticks = new Map([...commands, ...commandsAfterPause].map(({ id }) => [id, false]));
     this.progress = { ...this.progress, isCheckedByCommandId: ticks };
@@ -129,11 +143,11 @@ export class PastedText {
 
   /** The remaining commands, as text that can be pasted again. @param runningIds the commands to leave out */
   remainingText(
-    { tickedCommands, commandsAfterPause, pause, paste }: PasteReview,
+    { tickedCommands, commandsAfterPause, nextPause: pause, parsedPaste: paste }: PasteReview,
     runningIds: ReadonlySet<string>,
   ): string {
-    const pauses = paste.lifecycleSteps.flatMap(({ action, before }, i) => {
-      if (this.progress.done.has(pastePauseId(i)) || action === 'wait') return [];
+    const pauses = paste.lifecycleSteps.flatMap(({ action, nextCommandIndex: before }, i) => {
+      if (this.progress.doneIds.has(pastePauseId(i)) || action === 'wait') return [];
       const name = pause?.id === pastePauseId(i) ? pause.node?.name : undefined;
       return { at: before, lines: [`docker ${action} ${name ?? 'SERVER'}`] };
     });
@@ -141,16 +155,16 @@ export class PastedText {
       `${name}${database === undefined ? '' : `[${database}]`}> `;
     const beforePauseLines = tickedCommands
       .filter(({ id }) => !runningIds.has(id))
-      .map(({ at, nodes, database, line }) => ({
+      .map(({ commandIndex: at, nodes, database, line }) => ({
         at,
         lines: nodes.map(({ name }) => formatPrompt(name, database) + line),
       }));
     const afterPauseLines = commandsAfterPause
       .filter(
-        ({ isChecked, at }) =>
+        ({ isChecked, commandIndex: at }) =>
           isChecked || (paste.commands[at]?.sourceForm !== 'config' && !paste.commands[at]?.uncertainty),
       )
-      .map(({ at, nodes, database, line }) => {
+      .map(({ commandIndex: at, nodes, database, line }) => {
         const { server = '', roleInReply, args = [] } = paste.commands[at] ?? {};
         const reply = roleInReply ? [sampleReplyForRole(roleInReply, args)] : [];
         // A call that cannot be read is asked about again.
@@ -175,9 +189,13 @@ export class PastedText {
  * The servers whose nodes the user is asked for, or has chosen. No node is right for a server that this topology lacks, so
  * its question waits until the user ticks one of its commands. So does that for a line that may be no command.
  */
-export const serversToAskAbout = ({ mentionedServers, commands, paste }: PasteReview): TutorialServer[] =>
+export const serversToAskAbout = ({
+  mentionedServers,
+  commands,
+  parsedPaste: paste,
+}: PasteReview): TutorialServer[] =>
   mentionedServers.filter(({ aliases, node }) =>
-    commands.some(({ at, unmatchedAliases, isChecked }) => {
+    commands.some(({ commandIndex: at, unmatchedAliases, isChecked }) => {
       const command = paste.commands[at];
       if (!command || (aliases.some(isUnidentifiedServerAlias) && !aliases.includes(command.server ?? '')))
         return false;

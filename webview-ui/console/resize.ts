@@ -26,7 +26,7 @@ export function consoleResizeHandle(model: ConsoleModel): VNode {
     'aria-orientation': 'horizontal',
     'aria-valuenow': Math.min(
       100,
-      Math.round((100 * (model.persisted?.height ?? 0.35 * innerHeight)) / innerHeight),
+      Math.round((100 * (model.persistedState?.height ?? 0.35 * innerHeight)) / innerHeight),
     ),
     on: {
       pointerdown: (event: PointerEvent) =>

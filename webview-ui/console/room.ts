@@ -15,7 +15,7 @@ const CONSOLE_TOP_MARGIN_PX = 12;
  * Whether the console fits below the diagram. That is decided once for each size of window and topology: cards and
  * charts grow during a failover, and the console must not come and go with them.
  */
-export class ConsoleSpace {
+export class ConsoleFitMeasurer {
   fitsBelowDiagram = false;
   private measuredLayoutKey = '';
 

@@ -21,7 +21,7 @@ import { slotLabel } from '../slots/labels';
 import { type SlotRun, slotRunsOf } from '../slots/owners';
 import { describePointedSlot, slotRibbon } from '../slots/ribbon';
 import { ribbonZoomCenter, ZOOM_IN_FACTOR } from '../slots/ribbon-input';
-import { ribbonView, zoomRibbonToSlots } from '../slots/view';
+import { slotRibbonViewState, zoomRibbonToSlots } from '../slots/view';
 import { FULL_SLOT_WINDOW, zoomSlotWindow } from '../slots/window';
 import type { RenderContext } from '../state/render-context';
 import { iconButton, sectionHeading, textButton } from '../widgets/controls';
@@ -53,7 +53,7 @@ const DEFAULT_WIDTH = 700;
 
 /** The topology as a diagram, or as a table with the same information in numbers. */
 export function diagram(context: RenderContext): VNode {
-  const { snapshot, asTable, pageActions } = context;
+  const { snapshot, showsNodeTable: asTable, pageActions } = context;
   const shape = snapshot.shape;
   const tableToggle = iconButton('table', t('Show as Table'), () => pageActions.showTable(!asTable), {
     kind: 'small',
@@ -89,7 +89,7 @@ export function diagram(context: RenderContext): VNode {
       key: 'shape',
       class: shape === 'cluster' && !hasFewCards(context) ? 'shape many-shards' : 'shape',
       'aria-labelledby': 'shape-title',
-      after: (section) => void observedWidthOf(section),
+      afterRender: (section) => void observedWidthOf(section),
       on: { keydown: (event: KeyboardEvent) => onDiagramKeyDown(event, pageActions) },
     },
     ...children,
@@ -99,19 +99,25 @@ export function diagram(context: RenderContext): VNode {
 const hasFewCards = ({ snapshot, structure }: RenderContext): boolean =>
   snapshot.exercise !== undefined || structure.shards.length <= 3;
 
-function diagramTitle({ snapshot, asTable }: RenderContext): string {
+function diagramTitle({ snapshot, showsNodeTable: asTable }: RenderContext): string {
   return snapshot.shape === 'sentinel' && !asTable ? t('Who is master') : t('Nodes');
 }
 
 const dimHeadingNote = (label: string): VNode => el('span', { key: 'aside', class: 'dim plain' }, label);
 
-function describeSentinelAgreement({ snapshot, structure, outage, healthOf }: RenderContext): string {
+function describeSentinelAgreement({
+  snapshot,
+  structure,
+  currentOutage: outage,
+  healthOf,
+}: RenderContext): string {
   const { sentinels } = structure;
   const lostMaster = outage?.lostMaster;
   if (!lostMaster || hidesFindings(snapshot)) return t('as each sentinel sees it');
   const reportingSentinels = sentinels.filter(reportsMasterDown);
-  const quorum = sentinels.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))[0]
-    ?.quorum;
+  const quorum = sentinels.flatMap(({ pollResult }) =>
+    pollResult.kind === 'sentinel' ? pollResult.masterViews : [],
+  )[0]?.quorum;
   if (quorum === undefined) return localize(healthOf(lostMaster).sentence);
   return t(
     '{0} of {1} report that {2} is down (quorum: {3})',
@@ -205,7 +211,7 @@ function clusterDiagram(context: RenderContext, tableToggle: VNode): readonly VN
 
 /** Finds the slot of a key as servers do: if the key contains a {tag}, only that is hashed. Enter moves to the slot. */
 function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw } }: RenderContext): VNode {
-  const slot = ribbonView.key === '' ? undefined : keySlot(ribbonView.key);
+  const slot = slotRibbonViewState.searchedKey === '' ? undefined : keySlot(slotRibbonViewState.searchedKey);
   return el(
     'form',
     {
@@ -229,10 +235,11 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
       placeholder: t('Find a key'),
       on: {
         input: (event: InputEvent) => {
-          ribbonView.key = (event.target as HTMLInputElement).value;
-          ribbonView.cursorSlot = ribbonView.key === '' ? undefined : keySlot(ribbonView.key);
-          if (ribbonView.cursorSlot !== undefined)
-            announceSlot(slotLabel(runs, ribbonView.cursorSlot), redraw);
+          slotRibbonViewState.searchedKey = (event.target as HTMLInputElement).value;
+          slotRibbonViewState.cursorSlot =
+            slotRibbonViewState.searchedKey === '' ? undefined : keySlot(slotRibbonViewState.searchedKey);
+          if (slotRibbonViewState.cursorSlot !== undefined)
+            announceSlot(slotLabel(runs, slotRibbonViewState.cursorSlot), redraw);
           redraw();
         },
       },
@@ -242,7 +249,7 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
       textButton(
         t('Move…'),
         () => {
-          openSlotMoveForm('moveSlot', undefined, ribbonView.key);
+          openSlotMoveForm('moveSlot', undefined, slotRibbonViewState.searchedKey);
           redraw();
         },
         { key: 'move', kind: 'small' },
@@ -252,19 +259,19 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
 
 function zoomButtons(redraw: () => void): readonly VNode[] {
   const zoomTo = (window: typeof FULL_SLOT_WINDOW) => () => {
-    ribbonView.visibleSlots = window;
+    slotRibbonViewState.visibleSlots = window;
     redraw();
   };
   const zoomInButton = iconButton(
     'zoom-in',
     t('Zoom in'),
-    zoomTo(zoomSlotWindow(ribbonView.visibleSlots, ZOOM_IN_FACTOR, ribbonZoomCenter())),
+    zoomTo(zoomSlotWindow(slotRibbonViewState.visibleSlots, ZOOM_IN_FACTOR, ribbonZoomCenter())),
     {
       kind: 'small',
-      disabled: ribbonView.visibleSlots.count <= 32,
+      disabled: slotRibbonViewState.visibleSlots.slotCount <= 32,
     },
   );
-  return ribbonView.visibleSlots.count === SLOT_COUNT
+  return slotRibbonViewState.visibleSlots.slotCount === SLOT_COUNT
     ? [zoomInButton]
     : [textButton(t('All slots'), zoomTo(FULL_SLOT_WINDOW), { kind: 'small' }), zoomInButton];
 }

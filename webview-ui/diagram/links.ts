@@ -1,4 +1,4 @@
-import { peerReportOn } from '../../src/core/model/answers/peer-reports';
+import { peerReportOn } from '../../src/core/model/poll-results/peer-reports';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { masterOf, type Shard, shardMasterOf } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
@@ -26,11 +26,11 @@ function replicationSourceOf(
 ): NodeSnapshot | undefined {
   const peerReport = peerReportOn(node, snapshot);
   const shard = shards.find(({ replicas }) => replicas.includes(node));
-  if (shard && peerReport?.role === 'replica' && peerReport.isUp && peerReport.isLinked !== false)
+  if (shard && peerReport?.role === 'replica' && peerReport.isUp && peerReport.isMasterLinkUp !== false)
     return shardMasterOf(shard, snapshot);
-  const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const replication = node.pollResult.kind === 'data' ? node.pollResult.replication : undefined;
   const isLinked =
-    replication?.role === 'replica' && (replication.link === 'up' || replication.syncInProgress);
+    replication?.role === 'replica' && (replication.linkStatus === 'up' || replication.syncInProgress);
   const source = isLinked ? masterOf(node, snapshot) : undefined;
   // The link to a master that is gone may look intact for some seconds.
   return source && !isShownAsDown(source, snapshot) ? source : undefined;
@@ -53,7 +53,7 @@ export function replicationArrows(
   });
   const sourcesByLane = [...new Set(arrows.map(({ source }) => source))];
   return arrows.map(({ node, source, from, to }) => {
-    const rate = context.history.of(source.id, 'bytesPerSecond')?.last?.value ?? 0;
+    const rate = context.metricsHistory.seriesOf(source.id, 'bytesPerSecond')?.last?.value ?? 0;
     const isLongest = !arrows.some((other) => other.from === from && (other.to - to) * (to - from) > 0);
     return el(
       'i',

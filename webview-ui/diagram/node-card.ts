@@ -1,11 +1,11 @@
-import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import { containerCapabilities, displayRoleOf, nodeCapabilities } from '../../src/core/model/capabilities';
 import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { formatBytes } from '../../src/core/model/format';
 import { describeNode, describeUnusualNodeState } from '../../src/core/model/health/describe';
 import { containerExitCode } from '../../src/core/model/health/outage';
-import { awaitsManualWiring } from '../../src/core/model/manual-mode';
+import { awaitsManualSetup } from '../../src/core/model/manual-mode';
 import { shortNodeName } from '../../src/core/model/node-names';
+import { peerReportOn } from '../../src/core/model/poll-results/peer-reports';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { lagBytes, masterOf, nodeAddressOf, observedRole } from '../../src/core/model/topology';
@@ -25,10 +25,10 @@ import { consoleNodeIndicator, isShownAsDown, isStoppedWithTopology, nodeStateIc
  * @param indent 0 for a master, 1 for its replicas, and more for replicas of replicas
  */
 export function nodeCard(node: NodeSnapshot, renderContext: RenderContext, indent = 0): VNode {
-  const { snapshot, selectedNode, outage, pageActions } = renderContext;
+  const { snapshot, selectedNode, currentOutage: outage, pageActions } = renderContext;
   const { level } = renderContext.healthOf(node);
   const role = peerReportOn(node, snapshot)?.role ?? displayRoleOf(node);
-  const isSuccessor = outage?.heir === node;
+  const isSuccessor = outage?.successor === node;
   const isNodeDown = isShownAsDown(node, snapshot);
   const isStoppedWithAll = isStoppedWithTopology(node, renderContext);
   const isActiveMaster = role === 'master' && !isNodeDown;
@@ -92,7 +92,7 @@ export function nodeCard(node: NodeSnapshot, renderContext: RenderContext, inden
             t('Open redis-cli on {0}', node.name),
             (event) => {
               event.stopPropagation();
-              pageActions.call({ name: 'node', node: node.id, action: 'openCli' });
+              pageActions.runCommand({ name: 'node', node: node.id, action: 'openCli' });
             },
             { kind: 'small', key: 'cli' },
           ),
@@ -116,11 +116,11 @@ function addressOrKeyBadgeLines(
   keyBadge: VNode | undefined,
   { snapshot, healthOf }: RenderContext,
 ): CardLines {
-  if (keyBadge) return awaitsManualWiring(snapshot) ? [[addressLabel(node)], [keyBadge]] : [[keyBadge]];
+  if (keyBadge) return awaitsManualSetup(snapshot) ? [[addressLabel(node)], [keyBadge]] : [[keyBadge]];
   const { level } = healthOf(node);
   // A sentinel's card is narrow: with both its problem and its address, all cards would grow in a failover.
   const lacksRoomForAddress =
-    !snapshot.exercise && node.answer.kind === 'sentinel' && level !== 'ok' && level !== 'off';
+    !snapshot.exercise && node.pollResult.kind === 'sentinel' && level !== 'ok' && level !== 'off';
   return lacksRoomForAddress || nodeAddressOf(node) === undefined ? [] : [[addressLabel(node)]];
 }
 
@@ -143,7 +143,7 @@ function withStartButton(
     return detailLines;
   const start = (event: MouseEvent): void => {
     event.stopPropagation();
-    pageActions.call({ name: 'node', node: node.id, action: 'start' });
+    pageActions.runCommand({ name: 'node', node: node.id, action: 'start' });
   };
   const button = textButton(t('Start Node'), start, {
     key: 'start',
@@ -185,7 +185,7 @@ function nameButton(
 
 /** All nodes start with the topology's name. If space is short, only the rest is shown, which tells them apart. */
 export function nodeNameParts(
-  { name, intended }: NodeSnapshot,
+  { name, intendedRole: intended }: NodeSnapshot,
   snapshot: Pick<RenderContext['snapshot'], 'name'>,
 ): readonly VNodeChild[] {
   // In a topology called “sentinel”, only a number would be left.
@@ -199,21 +199,21 @@ export function nodeNameParts(
 function unusualStateLabel(node: NodeSnapshot, { healthOf }: RenderContext): string {
   const unusualState = describeUnusualNodeState(node);
   // In these cases, a line of its own says the same at greater length.
-  if (!unusualState || node.answer.kind === 'notAsked') return '';
-  return node.answer.kind === 'data' && healthOf(node).sentence.key.startsWith(unusualState.key)
+  if (!unusualState || node.pollResult.kind === 'notAsked') return '';
+  return node.pollResult.kind === 'data' && healthOf(node).sentence.key.startsWith(unusualState.key)
     ? ''
     : localize(unusualState);
 }
 
 /** A node's figures and, in a Swarm, its machine. */
 function cardDetailLines(node: NodeSnapshot, renderContext: RenderContext, isChained: boolean): CardLines {
-  const { machine, machineIsAway } = node.container ?? {};
+  const { machine, isMachineUnreachable: machineIsAway } = node.container ?? {};
   const source = isChained ? masterOf(node, renderContext.snapshot) : undefined;
   const sourceLines = source ? [[t('replica of {0}', shortNodeName(source, renderContext.snapshot))]] : [];
   const detailLines = [...sourceLines, ...statisticLines(node, renderContext)];
   // If it is away, the figures say so.
   if (machine === undefined || machineIsAway) return detailLines;
-  const lastLine = node.answer.kind === 'data' ? (detailLines.at(-1) ?? []) : [];
+  const lastLine = node.pollResult.kind === 'data' ? (detailLines.at(-1) ?? []) : [];
   return [
     ...(lastLine.length > 0 ? detailLines.slice(0, -1) : detailLines),
     [...lastLine, el('span', {}, machine)],
@@ -228,20 +228,20 @@ function addressLabel(node: NodeSnapshot): VNodeChild {
 
 /** If the node has a problem, that replaces the first figures. */
 function statisticLines(node: NodeSnapshot, renderContext: RenderContext): CardLines {
-  const { answer, container } = node;
+  const { pollResult, container } = node;
   const { level, sentence } = renderContext.healthOf(node);
   const problemLine =
     level !== 'ok' && level !== 'off'
       ? [el('span', { class: 'fails', title: localize(sentence) }, localize(sentence))]
       : undefined;
-  if (answer.kind === 'sentinel') return problemLine ? [problemLine] : [];
+  if (pollResult.kind === 'sentinel') return problemLine ? [problemLine] : [];
   // The word beside the name says it all.
   if (container?.state === 'paused' || container?.state === 'created') return [];
   const reportedSlotCount = countSlots(peerReportOn(node, renderContext.snapshot)?.slots ?? []);
   if (reportedSlotCount > 0)
     return [[t('{0} slots', formatLocalNumber(reportedSlotCount))], [localize(sentence)]];
-  if (answer.kind !== 'data') return [unreachableLine(node, localize(sentence))];
-  const { replication, server, cluster } = answer;
+  if (pollResult.kind !== 'data') return [unreachableLine(node, localize(sentence))];
+  const { replication, server, cluster } = pollResult;
   const offsetLabel = el('span', {}, t('offset {0}', formatLocalNumber(replication.offset)));
   if (replication.role === 'replica') {
     const lag = lagBytes(node, renderContext.snapshot);
@@ -250,7 +250,7 @@ function statisticLines(node: NodeSnapshot, renderContext: RenderContext): CardL
     // On a shard's card, the two would wrap and unwrap as the lag changes.
     return cluster ? [stateLine, [offsetLabel]] : [[...stateLine, offsetLabel]];
   }
-  const keyCountLabel = t('{0} keys', formatLocalNumber(server.keys));
+  const keyCountLabel = t('{0} keys', formatLocalNumber(server.keyCount));
   const rateParts = renderContext.snapshot.exercise
     ? []
     : [
@@ -273,10 +273,10 @@ function statisticLines(node: NodeSnapshot, renderContext: RenderContext): CardL
 }
 
 /** The line for a node that is not responding: how its container exited, or the reason. */
-function unreachableLine({ container, answer }: NodeSnapshot, sentence: string): readonly VNodeChild[] {
+function unreachableLine({ container, pollResult }: NodeSnapshot, sentence: string): readonly VNodeChild[] {
   const code = containerExitCode(container);
-  if (answer.kind !== 'unreachable') return [code === undefined ? sentence : t('exit code {0}', code)];
-  const reason = answer.failure || answer.reason === 'cutOff' ? sentence : answer.cause;
+  if (pollResult.kind !== 'unreachable') return [code === undefined ? sentence : t('exit code {0}', code)];
+  const reason = pollResult.failure || pollResult.reason === 'cutOff' ? sentence : pollResult.cause;
   return [el('span', { class: 'fails', title: reason }, reason)];
 }
 
@@ -286,7 +286,7 @@ function slotCountLabel(node: NodeSnapshot, renderContext: RenderContext): strin
   const plan = currentSlotMovePlan(renderContext);
   const plannedCount =
     typeof plan === 'object' && plan.kind === 'move'
-      ? plan.shares.find(({ id }) => id === node.id)?.after
+      ? plan.slotCountChanges.find(({ id }) => id === node.id)?.after
       : undefined;
   return plannedCount === undefined || plannedCount === currentCount
     ? t('{0} slots', formatLocalNumber(currentCount))

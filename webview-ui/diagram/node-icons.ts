@@ -1,7 +1,7 @@
-import { peerReportOn } from '../../src/core/model/answers/peer-reports';
-import { clientRefusalReason } from '../../src/core/model/answers/refusals';
 import { areAllNodesStopped } from '../../src/core/model/capabilities';
-import { containerHealth } from '../../src/core/model/health/node-health';
+import { healthIfContainerNotRunning } from '../../src/core/model/health/node-health';
+import { peerReportOn } from '../../src/core/model/poll-results/peer-reports';
+import { whyServerRejectsClients } from '../../src/core/model/poll-results/refusals';
 import type {
   HealthLevel,
   NodeSnapshot,
@@ -18,10 +18,12 @@ const NO_REPLY_REASONS: readonly UnreachableReason[] = ['timeout', 'refused', 'r
 
 /** Whether a node serves nobody. One that only turns us away is not down. */
 export function isShownAsDown(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
-  const { answer } = node;
-  if (containerHealth(node) || peerReportOn(node, snapshot)?.isUp === false) return true;
+  const { pollResult } = node;
+  if (healthIfContainerNotRunning(node) || peerReportOn(node, snapshot)?.isUp === false) return true;
   return (
-    answer.kind === 'unreachable' && NO_REPLY_REASONS.includes(answer.reason) && !clientRefusalReason(node)
+    pollResult.kind === 'unreachable' &&
+    NO_REPLY_REASONS.includes(pollResult.reason) &&
+    !whyServerRejectsClients(node)
   );
 }
 
@@ -39,7 +41,7 @@ const ICON_BY_LEVEL: Readonly<Record<Exclude<HealthLevel, 'ok'>, IconName>> = {
 
 /** The symbol of a node's state. A master that is well has only its crown. */
 export function nodeStateIcon(node: NodeSnapshot, isMaster: boolean, context: RenderContext): VNodeChild {
-  const level = context.outage?.heir === node ? 'pending' : context.healthOf(node).level;
+  const level = context.currentOutage?.successor === node ? 'pending' : context.healthOf(node).level;
   const glyph = (glyphLevel: keyof typeof ICON_BY_LEVEL): VNode =>
     el('span', { key: `mark ${glyphLevel}`, class: `glyph ${glyphLevel}` }, icon(ICON_BY_LEVEL[glyphLevel]));
   if (level === 'warning' || level === 'error') return glyph(level);
@@ -47,7 +49,7 @@ export function nodeStateIcon(node: NodeSnapshot, isMaster: boolean, context: Re
   if (level === 'off' && isShownAsDown(node, context.snapshot) && !isStoppedWithTopology(node, context))
     return glyph(level);
   // A spinner would promise an answer.
-  if (level === 'pending' && node.answer.kind !== 'notAsked') return glyph(level);
+  if (level === 'pending' && node.pollResult.kind !== 'notAsked') return glyph(level);
   return el('i', { key: 'mark', class: level === 'ok' ? 'dot ok' : 'dot off' });
 }
 

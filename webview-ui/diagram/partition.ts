@@ -56,7 +56,7 @@ function sidePane(
     .filter((shard) => shardNodesOf(shard).length > 0);
   // A master on the other side is not down.
   const isBroken = (part: Shard): boolean =>
-    structure.shards.some((whole) => whole.key === part.key && context.isBroken(whole));
+    structure.shards.some((whole) => whole.key === part.key && context.isShardBroken(whole));
   const sentinels = structure.sentinels.filter(isOnSide);
   return el(
     'div',
@@ -71,7 +71,7 @@ function sidePane(
       'div',
       { class: `members of-${snapshot.shape}` },
       ...(shards.length > MAX_SHARDS
-        ? [shardTiles({ ...context, structure: { shards, sentinels }, isBroken })]
+        ? [shardTiles({ ...context, structure: { shards, sentinels }, isShardBroken: isBroken })]
         : shards.map((shard) =>
             el(
               'div',
@@ -98,7 +98,7 @@ function sideViewList(
   { rivalMasters }: ObservedPartition,
   { snapshot }: RenderContext,
 ): VNode {
-  const { masters, down, votes } = partitionSide;
+  const { masters, nodesSeenAsDown: down, voterCounts: votes } = partitionSide;
   const uncovered = describeUncoveredSlots(partitionSide);
   const isCluster = snapshot.shape === 'cluster';
   const row = (label: string, value: string, className?: string): VNodeChild[] => [
@@ -140,12 +140,12 @@ function unreplicatedWritesNote(
   { snapshot, runningDrill, pageActions }: RenderContext,
 ): VNodeChild {
   const successor = successorAcrossPartition(node, partition);
-  if (!node.soleWrites || !successor) return undefined;
+  if (!node.unreplicatedWrites || !successor) return undefined;
   const healsWithoutBackup = Boolean(snapshot.exercise ?? runningDrill);
   return el(
     'p',
     { key: `writes ${node.id}`, class: 'sole-writes' },
-    el('strong', {}, localize(describeWriteCount(node.soleWrites))),
+    el('strong', {}, localize(describeWriteCount(node.unreplicatedWrites))),
     ...withUnbreakableNames(
       t('Only {0} has them. It discards them when it becomes a replica of {1}.', node.name, successor.name),
     ),
@@ -158,7 +158,7 @@ function unreplicatedWritesNote(
         { class: 'way-back' },
         textButton(
           actionLabel('showLostWrites'),
-          () => pageActions.call({ name: 'topology', action: 'showLostWrites' }),
+          () => pageActions.runCommand({ name: 'topology', action: 'showLostWrites' }),
           { kind: 'second' },
         ),
       ),

@@ -19,12 +19,12 @@ interface ProgramCard {
   /**
    * One for each node that the program uses. A connection is broken if its node does not answer or is being demoted.
    */
-  readonly lines: readonly { readonly node: NodeSnapshot; readonly isCut: boolean }[];
+  readonly connections: readonly { readonly node: NodeSnapshot; readonly isBroken: boolean }[];
 }
 
 /** The diagram, and during a drill the user's programs beside it, each with a line to the nodes that it uses. */
 export function withClientProgramCards(diagram: VNode, context: RenderContext): VNode {
-  const cards = context.asTable ? [] : programCardsOf(context);
+  const cards = context.showsNodeTable ? [] : programCardsOf(context);
   // The diagram keeps its element, and so the focus, when a drill begins.
   if (cards.length === 0) return el('div', { key: 'diagram', class: 'diagram' }, diagram);
   const visibleCards = cards.slice(0, MAX_CARDS);
@@ -34,7 +34,7 @@ export function withClientProgramCards(diagram: VNode, context: RenderContext): 
       key: 'diagram',
       class: `diagram drilled${context.snapshot.shape === 'cluster' ? '' : ' beside'}`,
       // New elements are not in the document yet.
-      after: (container) => void requestAnimationFrame(() => layOutConnectorPaths(container)),
+      afterRender: (container) => void requestAnimationFrame(() => layOutConnectorPaths(container)),
     },
     diagram,
     el(
@@ -47,11 +47,11 @@ export function withClientProgramCards(diagram: VNode, context: RenderContext): 
     svg(
       'svg',
       { key: 'lines', class: 'program-lines', 'aria-hidden': 'true' },
-      ...visibleCards.flatMap(({ lines }, cardIndex) =>
-        lines.map(({ node, isCut }) =>
+      ...visibleCards.flatMap(({ connections: lines }, cardIndex) =>
+        lines.map(({ node, isBroken }) =>
           svg('path', {
             key: `${cardIndex} ${node.id}`,
-            class: isCut ? 'cut' : undefined,
+            class: isBroken ? 'cut' : undefined,
             'data-card': cardIndex,
             'data-to': node.id,
           }),
@@ -63,25 +63,26 @@ export function withClientProgramCards(diagram: VNode, context: RenderContext): 
 
 function programCardsOf({ runningDrill, snapshot }: RenderContext): ProgramCard[] {
   const { programs = [], command } = runningDrill ?? {};
-  if (programs.length === 0) return command === undefined ? [] : [{ name: command, library: '', lines: [] }];
-  const connectionsOf = (program: ProgramNodeUsage): ProgramCard['lines'] =>
+  if (programs.length === 0)
+    return command === undefined ? [] : [{ name: command, library: '', connections: [] }];
+  const connectionsOf = (program: ProgramNodeUsage): ProgramCard['connections'] =>
     snapshot.nodes
       .filter(({ name }) => program.nodes.includes(name))
       .map((node) => ({
         node,
-        isCut: node.answer.kind !== 'data' || isBeingDemotedBySentinels(node, snapshot),
+        isBroken: node.pollResult.kind !== 'data' || isBeingDemotedBySentinels(node, snapshot),
       }))
-      .filter(({ isCut }) => isCut || !program.isDisconnected);
+      .filter(({ isBroken }) => isBroken || !program.isDisconnected);
   return programs.map((program) => ({
     name: localize(text('{0}', programSentenceSubject(program, programs))),
     library: program.library,
     isDisconnected: program.isDisconnected,
-    lines: connectionsOf(program),
+    connections: connectionsOf(program),
   }));
 }
 
-function cardElement({ name, library, isDisconnected, lines }: ProgramCard): VNode {
-  const brokenConnection = lines.find(({ isCut }) => isCut);
+function cardElement({ name, library, isDisconnected, connections: lines }: ProgramCard): VNode {
+  const brokenConnection = lines.find(({ isBroken }) => isBroken);
   const [firstConnection, ...otherConnections] = lines;
   const targetLabel =
     otherConnections.length > 0 ? t('{0} nodes', lines.length) : (firstConnection?.node.name ?? '');

@@ -55,7 +55,7 @@ export function sentinelDiagram(context: RenderContext): VNode {
     {
       key: 'watch',
       class: 'watch',
-      after: (watch) => {
+      afterRender: (watch) => {
         for (const card of watch.querySelectorAll('.node')) observedHeightOf(card);
       },
     },
@@ -94,7 +94,7 @@ function sentinelToMasterBands(
   context: RenderContext,
 ): readonly VNodeChild[] {
   const targets = sentinels.map((sentinel) => {
-    const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
+    const view = sentinel.pollResult.kind === 'sentinel' ? sentinel.pollResult.masterViews[0] : undefined;
     const master = view && findNodeAt(context.snapshot, view.masterIp, view.masterPort);
     return { sentinel, view, at: master ? dataNodes.indexOf(master) : -1 };
   });

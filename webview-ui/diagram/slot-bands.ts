@@ -2,17 +2,17 @@ import type { SlotMove } from '../../src/core/model/slots/migration-progress';
 import { svg, type VNode } from '../rendering/elements';
 import { shardColorClass } from '../slots/colors';
 import type { SlotRun } from '../slots/owners';
-import { ribbonView } from '../slots/view';
+import { slotRibbonViewState } from '../slots/view';
 
 /** px */
 const BANDS_HEIGHT_PX = 44;
 export const SHARD_CARD_GAP_PX = 10;
 
-interface Band {
+interface SlotBand {
   readonly from: number;
   readonly to: number;
   /** The shard that serves the slots, or to which they are moving. */
-  readonly shard: number;
+  readonly shardIndex: number;
   readonly state: 'served' | 'moving' | 'down';
 }
 
@@ -26,7 +26,7 @@ export function slotBands(
   masterIds: readonly (string | undefined)[],
   width: number,
 ): VNode {
-  const { first, count } = ribbonView.visibleSlots;
+  const { firstSlot: first, slotCount: count } = slotRibbonViewState.visibleSlots;
   const xOfSlot = (slot: number) => Math.min(Math.max(((slot - first) / count) * width, 0), width);
   const bands = runs
     .flatMap((run) => splitIntoBands(run, moves, masterIds))
@@ -35,7 +35,7 @@ export function slotBands(
   const cardCount = masterIds.length;
   const cardWidth = (width - SHARD_CARD_GAP_PX * (cardCount - 1)) / cardCount;
   const totalWidthsByShard = masterIds.map((_, shard) =>
-    bands.filter((b) => b.shard === shard).reduce((sum, b) => sum + b.x1 - b.x0, 0),
+    bands.filter((b) => b.shardIndex === shard).reduce((sum, b) => sum + b.x1 - b.x0, 0),
   );
   const usedWidths = masterIds.map(() => 0);
   return svg(
@@ -49,7 +49,7 @@ export function slotBands(
       preserveAspectRatio: 'none',
       'aria-hidden': 'true',
     },
-    ...bands.flatMap(({ x0, x1, shard, state, from }) => {
+    ...bands.flatMap(({ x0, x1, shardIndex: shard, state, from }) => {
       const total = totalWidthsByShard[shard];
       if (!total) return [];
       const left = shard * (cardWidth + SHARD_CARD_GAP_PX) + (usedWidths[shard] ?? 0);
@@ -72,10 +72,10 @@ function splitIntoBands(
   { range, shardIndex, state }: SlotRun,
   moves: readonly SlotMove[],
   masterIds: readonly (string | undefined)[],
-): Band[] {
+): SlotBand[] {
   const [first, last] = range;
   if (shardIndex < 0) return [];
-  const bands: Band[] = [];
+  const bands: SlotBand[] = [];
   let nextSlot = first;
   const movingRanges = moves
     .filter((move) => move.from === masterIds[shardIndex])
@@ -90,11 +90,10 @@ function splitIntoBands(
     .sort((one, other) => one.start - other.start);
   const stayingState = state === 'served' ? 'served' : 'moving';
   for (const { start, end, to } of movingRanges) {
-    if (start > nextSlot)
-      bands.push({ from: nextSlot, to: start - 1, shard: shardIndex, state: stayingState });
-    bands.push({ from: start, to: end, shard: to, state: 'moving' });
+    if (start > nextSlot) bands.push({ from: nextSlot, to: start - 1, shardIndex, state: stayingState });
+    bands.push({ from: start, to: end, shardIndex: to, state: 'moving' });
     nextSlot = end + 1;
   }
-  if (nextSlot <= last) bands.push({ from: nextSlot, to: last, shard: shardIndex, state: stayingState });
+  if (nextSlot <= last) bands.push({ from: nextSlot, to: last, shardIndex, state: stayingState });
   return bands;
 }

@@ -23,7 +23,7 @@ export function shardTiles(context: RenderContext): VNode {
 }
 
 const opsPerSecondOf = (node: NodeSnapshot | undefined): number =>
-  node?.answer.kind === 'data' ? node.answer.server.opsPerSecond : 0;
+  node?.pollResult.kind === 'data' ? node.pollResult.server.opsPerSecond : 0;
 
 function shardTile(shard: Shard, load: number, context: RenderContext): VNode {
   const nodes = shardNodesOf(shard);
@@ -31,7 +31,9 @@ function shardTile(shard: Shard, load: number, context: RenderContext): VNode {
   if (!node) return el('li', { key: shard.key });
   const levels = nodes.map((n) => context.healthOf(n).level);
   const { selectedNode, snapshot, pageActions } = context;
-  const level: HealthLevel = context.isBroken(shard) ? 'error' : (levels.find((l) => l !== 'ok') ?? 'ok');
+  const level: HealthLevel = context.isShardBroken(shard)
+    ? 'error'
+    : (levels.find((l) => l !== 'ok') ?? 'ok');
   return tile(
     shard.key,
     node.id,
@@ -42,7 +44,7 @@ function shardTile(shard: Shard, load: number, context: RenderContext): VNode {
     // Rounded to a tenth of the scale, which is as much as the eye can distinguish.
     Math.round(load * 10),
     selectedNode !== undefined && nodes.includes(selectedNode),
-    context.isBroken(shard),
+    context.isShardBroken(shard),
     nodes.some((one) => one === context.consoleNode),
     pageActions,
   );

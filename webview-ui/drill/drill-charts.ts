@@ -1,5 +1,5 @@
 import type { DrillClientImpact, DrillReport, WriteOutage } from '../../src/core/model/observed/drill-report';
-import type { ProgramImpact } from '../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../src/core/model/observed/program-impact';
 import { text } from '../../src/core/model/text';
 import {
   type DrillPhase,
@@ -124,7 +124,7 @@ function phasesAndTicks(
   ];
 }
 
-const interruptionOf = ({ fromMs, silentMs }: ProgramImpact): WriteOutage | undefined =>
+const interruptionOf = ({ fromMs, silentMs }: ClientProgramImpact): WriteOutage | undefined =>
   silentMs > 0 ? { fromMs, forMs: silentMs } : undefined;
 
 /** The table has all programs. */
@@ -208,7 +208,7 @@ function writesChart(
 }
 
 /** The text goes where there is the most space: after the bar, before it or inside it. */
-function phaseRow({ fromMs, toMs, what }: DrillPhase, isLongest: boolean, scale: TimeScale): VNode {
+function phaseRow({ fromMs, toMs, label: what }: DrillPhase, isLongest: boolean, scale: TimeScale): VNode {
   const from = scale(fromMs);
   const to = scale(toMs);
   const freeWidths = [1 - to, from, to - from];

@@ -54,7 +54,7 @@ export function drillComparisonSection(
   const otherDrill = comparedDrillOf(drill, drills);
   if (!otherDrill) return undefined;
   const [earlier, later] = otherDrill.at < drill.at ? [otherDrill, drill] : [drill, otherDrill];
-  const { verdict, note } = compareDrills(earlier, later);
+  const { verdict, whyNoDifferences: note } = compareDrills(earlier, later);
   const [resultsTable, testClientsTable] = comparisonTables(earlier, later, drill);
   const option = (report: DrillReport): VNode =>
     el(
@@ -83,7 +83,11 @@ export function drillComparisonSection(
 
 const comparisonTables = memoizeLast(
   (earlier: DrillReport, later: DrillReport, currentDrill: DrillReport): VNode[] => {
-    const { results, testClients, differences } = compareDrills(earlier, later);
+    const {
+      resultRows: results,
+      testClientRows: testClients,
+      settingDifferences: differences,
+    } = compareDrills(earlier, later);
     const row = (name: string, cells: readonly VNodeChild[], kind?: string): VNode =>
       el('tr', { class: kind }, el('th', { scope: 'row' }, name), ...cells.map((cell) => el('td', {}, cell)));
     const rows = (comparedRows: readonly DrillComparisonRow[], kind?: string): VNode[] =>

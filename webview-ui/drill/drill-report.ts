@@ -45,7 +45,7 @@ import { reportBar } from './report-bar';
 
 /** How a drill affected the user's programs, or else its test clients, and why; shown instead of the diagram. */
 export function drillReportView(drill: DrillReport, context: RenderContext): VNode {
-  const { pageActions, runningActionOf, events, snapshotTime } = context;
+  const { pageActions, runningActionOf, activityEntries: events, snapshotTime } = context;
   const victim = findCurrentVictim(drill, context.snapshot);
   const drills = events.flatMap((entry) => entry.drill ?? []);
   const hasPrograms = isDrillAboutPrograms(drill);
@@ -98,9 +98,9 @@ function drillReportBar(
   const { at, fault } = drill;
   const ranProgramOrScript = Boolean(drill.run ?? drill.script);
   const runAgain = (): void => {
-    if (ranProgramOrScript) pageActions.call({ name: 'topology', action: 'drillProgram', drill: at });
+    if (ranProgramOrScript) pageActions.runCommand({ name: 'topology', action: 'drillProgram', drill: at });
     else if (victim && fault !== 'none')
-      pageActions.call({ name: 'node', node: victim.id, action: 'drill', fault });
+      pageActions.runCommand({ name: 'node', node: victim.id, action: 'drill', fault });
   };
   return reportBar(
     t('Failure drill'),
@@ -255,7 +255,8 @@ const eventList = memoizeLast(
 
 function adviceSection(drill: DrillReport, { snapshot, pageActions }: RenderContext): VNodeChild {
   const setting = drill.shape === 'cluster' ? 'nodeTimeoutMs' : 'downAfterMs';
-  const onChangeSettings = () => pageActions.call({ name: 'topology', action: 'changeSettings', setting });
+  const onChangeSettings = () =>
+    pageActions.runCommand({ name: 'topology', action: 'changeSettings', setting });
   const recommendations = drillLessons(drill);
   return (
     recommendations.length > 0 &&

@@ -1,4 +1,4 @@
-import type { ProgramImpact, ProgramsReport } from '../../src/core/model/observed/program-impact';
+import type { ClientImpactReport, ClientProgramImpact } from '../../src/core/model/observed/program-impact';
 import type { TopologyShape } from '../../src/core/model/spec';
 import { joinTexts, type Text } from '../../src/core/model/text';
 import { adviceForPrograms, type ProgramAdvice } from '../../src/drills/programs/advice/program-advice';
@@ -25,12 +25,12 @@ const LEVEL_BY_VERDICT = { failed: 'error', unknown: 'warning', survived: 'ok' }
 
 /** What to change in the user's programs, with the lines to copy. */
 export function programFixesSection(
-  programs: readonly ProgramImpact[],
+  programs: readonly ClientProgramImpact[],
   shape: TopologyShape,
   { redraw }: PageActions,
 ): VNodeChild {
   const advice = adviceForPrograms(programs, shape);
-  const paragraphs = ({ what, code }: ProgramAdvice, i: number): VNode[] => [
+  const paragraphs = ({ message: what, snippets: code }: ProgramAdvice, i: number): VNode[] => [
     el('p', {}, localize(what)),
     ...code.map(({ library, line }) =>
       el(
@@ -54,7 +54,7 @@ export function programFixesSection(
 }
 
 /** The report on how an event affected the user's programs; shown instead of the diagram. */
-export function programImpactReportView(report: ProgramsReport, context: RenderContext): VNode {
+export function programImpactReportView(report: ClientImpactReport, context: RenderContext): VNode {
   const { at, cause, shape, programs } = report;
   return el(
     'article',
@@ -77,7 +77,7 @@ export function programImpactReportView(report: ProgramsReport, context: RenderC
 }
 
 /** A table of how a failure, a failover or a migration affected the user's programs. */
-export function programImpactSection(programs: readonly ProgramImpact[], note?: Text): VNode {
+export function programImpactSection(programs: readonly ClientProgramImpact[], note?: Text): VNode {
   const { head, rows } = programImpactTable(programs);
   return el(
     'section',
@@ -106,7 +106,7 @@ const MAX_NAMED_NODES = 3;
 /** The programs that use the topology now, and those that a failure has driven away. Absent if there are none. */
 export function connectedProgramsSection({
   connectedPrograms,
-  outage,
+  currentOutage: outage,
   runningDrill,
 }: RenderContext): VNodeChild {
   // The diagram shows the programs of a drill.
@@ -142,7 +142,7 @@ export function connectedProgramsSection({
 
 /** During an outage, a program that is still connected gets errors. */
 function connectedRow(program: ConnectedProgram, isOutage: boolean): ProgramRow {
-  const { connections, goneAt } = program;
+  const { connectionCountByNode: connections, goneAt } = program;
   const identityCells = [
     programDisplayName(program),
     joinTexts(describeProgramIdentity(program), ' · ') ?? '',

@@ -15,11 +15,15 @@ export function reportBar(
 ): VNode {
   const disabled = runningActionOf('report')?.kind === 'running';
   const button = (action: DrillReportAction, icon: 'markdown' | 'save') =>
-    textButton(actionLabel(action), () => pageActions.call({ name: 'report', action, drill: reportTime }), {
-      icon,
-      kind: 'quiet',
-      disabled,
-    });
+    textButton(
+      actionLabel(action),
+      () => pageActions.runCommand({ name: 'report', action, drill: reportTime }),
+      {
+        icon,
+        kind: 'quiet',
+        disabled,
+      },
+    );
   return el(
     'div',
     { class: 'bar' },

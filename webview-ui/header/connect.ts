@@ -19,7 +19,7 @@ function clientEntryNodes({ snapshot, structure }: RenderContext): readonly (Nod
   ];
 }
 
-function connectCaption({ snapshot, access }: RenderContext): VNodeChild[] {
+function connectCaption({ snapshot, clientAccess: access }: RenderContext): VNodeChild[] {
   const blockedLocation = findClientLocationToWarnAbout(access);
   if (blockedLocation)
     return [
@@ -39,7 +39,7 @@ function connectCaption({ snapshot, access }: RenderContext): VNodeChild[] {
 export function connectionAddressCell(context: RenderContext): VNodeChild {
   const { snapshot, pageActions } = context;
   const publishedPorts = clientEntryNodes(context).flatMap(
-    (node) => findPublishedAddress(snapshot.engine, node?.container) ?? [],
+    (node) => findPublishedAddress(snapshot.engineId, node?.container) ?? [],
   );
   const [firstPort] = publishedPorts;
   if (!firstPort) return undefined;
@@ -47,8 +47,8 @@ export function connectionAddressCell(context: RenderContext): VNodeChild {
   const isRange =
     publishedPorts.length > 1 &&
     publishedPorts.every(({ host, port }, i) => host === firstPort.host && port === firstPort.port + i);
-  const title = firstPort.onlyOn
-    ? `${addresses} ${t('(reachable only from {0})', firstPort.onlyOn)}`
+  const title = firstPort.onlyOnMachine
+    ? `${addresses} ${t('(reachable only from {0})', firstPort.onlyOnMachine)}`
     : addresses;
   return el(
     'div',

@@ -12,12 +12,12 @@ export function drillHeader(
   drill: RunningDrill,
   { snapshotTime, pageActions }: RenderContext,
 ): HeaderContent {
-  const { stage, faultAt, activity, isCanceling = false, victim = '' } = drill;
+  const { stage, faultAt, currentStep: activity, isCanceling = false, victim = '' } = drill;
   const style = { tone: 'busy', iconName: 'beaker' } as const;
   if (!stage)
     return {
       ...style,
-      sentence: drill.fault === 'none' ? t('Failure drill') : t('Failure drill on {0}', victim),
+      headline: drill.fault === 'none' ? t('Failure drill') : t('Failure drill on {0}', victim),
       cells: labeledTextCells(
         [t('Fault'), localize(faultTextsOf(drill).name)],
         [
@@ -28,10 +28,10 @@ export function drillHeader(
         ],
       ),
     };
-  const cancel = (): void => void pageActions.request({ name: 'cancelDrill' });
+  const cancel = (): void => void pageActions.callExtension({ name: 'cancelDrill' });
   return {
     ...style,
-    sentence: t('Failure drill: {0}', isCanceling ? t('canceling') : describeStage(stage, drill)),
+    headline: t('Failure drill: {0}', isCanceling ? t('canceling') : describeStage(stage, drill)),
     trailingControls: [
       faultAt !== undefined &&
         el(
@@ -59,7 +59,9 @@ function describeStage(stage: DrillStage, drill: RunningDrill): string {
     case 'preparing':
       return isOnlyScript ? t('about to run the script') : t('about to break {0}', victim);
     case 'fault':
-      return isOnlyScript ? t('running the script') : localize(faultTextsOf(drill).done(victim));
+      return isOnlyScript
+        ? t('running the script')
+        : localize(faultTextsOf(drill).describeInPastTense(victim));
     case 'recovery':
       return isOnlyScript
         ? t('the script has ended, waiting for recovery')

@@ -27,7 +27,11 @@ export function exerciseHeadline({ snapshot, health, findings }: RenderContext):
  * The task of the current built-in step. It replaces the header's figures, unless the header has to explain why nothing
  * works.
  */
-export function exerciseTaskText({ snapshot, outage, engineProblem }: RenderContext): string | undefined {
+export function exerciseTaskText({
+  snapshot,
+  currentOutage: outage,
+  engineProblem,
+}: RenderContext): string | undefined {
   const { exercise } = snapshot;
   if (!exercise || !currentBuiltInStep(snapshot) || outage || engineProblem || areAllNodesStopped(snapshot))
     return undefined;

@@ -11,7 +11,7 @@ import { isWarningOrError } from '../../src/core/model/health/shown-state';
 import { observedPartitionOf } from '../../src/core/model/health/sides';
 import { hidesFindings } from '../../src/core/model/manual-mode';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
-import type { NodeAnswer, TopologyState } from '../../src/core/model/snapshot';
+import type { PollResult, TopologyState } from '../../src/core/model/snapshot';
 import { authoritativeMaster, lagBytes, observedRole } from '../../src/core/model/topology';
 import { findClientLocationToWarnAbout } from '../../src/diagnosis/client-access/client-access';
 import { currentStepIndex, isExperimentExercise } from '../../src/learn/goals/exercise-steps';
@@ -55,8 +55,8 @@ export function stateHeader(context: RenderContext): VNode {
   const {
     tone,
     iconName = ICONS_BY_TONE[tone],
-    sentence,
-    title = sentence,
+    headline: sentence,
+    tooltip: title = sentence,
     trailingControls = [],
     cells,
   } = headerContent(context);
@@ -75,12 +75,12 @@ export function stateHeader(context: RenderContext): VNode {
 }
 
 function headerContent(context: RenderContext): HeaderContent {
-  const { snapshot, engineProblem, snapshotTime, outage, health } = context;
+  const { snapshot, engineProblem, snapshotTime, currentOutage: outage, health } = context;
   const fullSentence = localize(health.sentence);
   if (engineProblem)
     return {
       tone: 'off',
-      sentence: localize(engineProblem),
+      headline: localize(engineProblem),
       trailingControls: [actionButton('refreshEngine', context, 'primary')],
       cells: labeledTextCells(
         [t('Last update'), formatTimeOfDay(snapshotTime)],
@@ -88,7 +88,7 @@ function headerContent(context: RenderContext): HeaderContent {
       ),
     };
   if (isTopologyBeingRemoved(snapshot))
-    return { tone: 'busy', sentence: fullSentence, cells: labeledTextCells() };
+    return { tone: 'busy', headline: fullSentence, cells: labeledTextCells() };
   if (snapshot.state !== 'complete') return unfinishedHeader(snapshot.state, context);
   if (context.runningDrill) return drillHeader(context.runningDrill, context);
   const partition = observedPartitionOf(snapshot);
@@ -100,12 +100,12 @@ function headerContent(context: RenderContext): HeaderContent {
     context,
   );
   if (migrationContent)
-    return context.migration.progress ? withProblem(migrationContent, context) : migrationContent;
+    return context.migrationStatus.progress ? withProblem(migrationContent, context) : migrationContent;
   if (outage) {
     const { since, sentence, clientImpact, lostMaster, isFailingOver } = outage;
     // Starting a master does not help if its log says why it cannot run.
     const exitFinding = context.findings.find(
-      ({ brief, nodes }) => brief && lostMaster && nodes.includes(lostMaster.id),
+      ({ messageWithoutNodes: brief, nodes }) => brief && lostMaster && nodes.includes(lostMaster.id),
     );
     const cause = exitFinding?.what ?? outage.cause;
     const whatToDo =
@@ -114,8 +114,8 @@ function headerContent(context: RenderContext): HeaderContent {
     const elapsedLabel = since !== undefined && localizeDuration(Math.max(0, snapshotTime - since));
     return {
       tone: 'outage',
-      sentence: localize(sentence),
-      title: fullSentence,
+      headline: localize(sentence),
+      tooltip: fullSentence,
       trailingControls: [
         elapsedLabel && el('span', { key: 'count', class: 'count' }, elapsedLabel),
         findingsButton(context),
@@ -132,16 +132,16 @@ function headerContent(context: RenderContext): HeaderContent {
           ),
     };
   }
-  if (context.operationTitle && !snapshot.joining?.length)
+  if (context.operationTitle && !snapshot.joiningNodes?.length)
     return {
       tone: 'busy',
-      sentence: fullSentence,
+      headline: fullSentence,
       trailingControls: [findingsButton(context), liveBadge(context)],
       cells: totalsRow(context),
     };
   const [failover] = failoversInProgress(snapshot);
   const master = context.structure.shards[0]?.master;
-  const hasAlarmInTransition = context.isInTransition && isWarningOrError(health.level);
+  const hasAlarmInTransition = context.isSlotOwnershipInTransition && isWarningOrError(health.level);
   if (
     !hasAlarmInTransition &&
     failover &&
@@ -151,8 +151,8 @@ function headerContent(context: RenderContext): HeaderContent {
   )
     return {
       tone: 'busy',
-      sentence: t('{0} is now master; the other nodes are being reconfigured', master.name),
-      title: fullSentence,
+      headline: t('{0} is now master; the other nodes are being reconfigured', master.name),
+      tooltip: fullSentence,
       trailingControls: [findingsButton(context), liveBadge(context)],
       cells: totalsRow(context),
     };
@@ -160,11 +160,11 @@ function headerContent(context: RenderContext): HeaderContent {
   if (additionContent) return additionContent;
   const baseContent = {
     tone: health.level === 'pending' ? 'busy' : health.level,
-    sentence:
+    headline:
       health.level === 'ok'
         ? healthySummary(context)
         : prefixRecentFailover(context, describeWorstProblem(context, fullSentence)),
-    title: fullSentence,
+    tooltip: fullSentence,
   } as const;
   if (areAllNodesStopped(snapshot))
     return {
@@ -178,11 +178,11 @@ function headerContent(context: RenderContext): HeaderContent {
   const exerciseLine = exerciseHeadline(context);
   // A check mark would promise that the user's program works. In an exercise, the console is the client.
   const areClientsBlocked =
-    health.level === 'ok' && findClientLocationToWarnAbout(context.access) !== undefined;
+    health.level === 'ok' && findClientLocationToWarnAbout(context.clientAccess) !== undefined;
   return {
     ...baseContent,
     ...(areClientsBlocked && (snapshot.exercise ? { iconName: 'lightbulb' } : { tone: 'warning' })),
-    ...(exerciseLine && { sentence: exerciseLine }),
+    ...(exerciseLine && { headline: exerciseLine }),
     ...(exerciseLine && baseContent.tone === 'busy' && { iconName: 'lightbulb' }),
     trailingControls: [findingsButton(context), liveBadge(context)],
     cells: totalsRow(context),
@@ -191,14 +191,14 @@ function headerContent(context: RenderContext): HeaderContent {
 
 /** The header of an operation keeps its progress and its buttons, but a problem comes first. */
 function withProblem(operationHeader: HeaderContent, context: RenderContext): HeaderContent {
-  const { health, outage } = context;
+  const { health, currentOutage: outage } = context;
   if (health.level !== 'warning' && health.level !== 'error') return operationHeader;
   const title = localize(health.sentence);
   return {
     ...operationHeader,
     tone: outage ? 'outage' : health.level,
-    sentence: outage ? localize(outage.sentence) : describeWorstProblem(context, title),
-    title,
+    headline: outage ? localize(outage.sentence) : describeWorstProblem(context, title),
+    tooltip: title,
     trailingControls: [findingsButton(context), ...(operationHeader.trailingControls ?? [])],
   };
 }
@@ -209,7 +209,7 @@ function withProblem(operationHeader: HeaderContent, context: RenderContext): He
  */
 function additionHeader(context: RenderContext): HeaderContent | undefined {
   const { snapshot, health, pageActions, runningActionOf } = context;
-  const joining = snapshot.joining ?? [];
+  const joining = snapshot.joiningNodes ?? [];
   const [firstJoining] = joining;
   if (!firstJoining) return undefined;
   const names = joinNames(joining.map((n) => n.name));
@@ -217,16 +217,16 @@ function additionHeader(context: RenderContext): HeaderContent | undefined {
     return health.level === 'ok' || context.operationTitle
       ? {
           tone: 'busy',
-          sentence: t('Being added: {0}', names),
+          headline: t('Being added: {0}', names),
           trailingControls: [liveBadge(context)],
           cells: totalsRow(context),
         }
       : undefined;
   if (health.level !== 'ok' && health.level !== 'warning') return undefined;
-  const remove = () => pageActions.call({ name: 'node', node: firstJoining.id, action: 'removeNode' });
+  const remove = () => pageActions.runCommand({ name: 'node', node: firstJoining.id, action: 'removeNode' });
   return {
     tone: 'warning',
-    sentence: t('{0} was not fully added', names),
+    headline: t('{0} was not fully added', names),
     trailingControls: [
       findingsButton(context),
       actionButton('finishAddition', context),
@@ -244,21 +244,26 @@ const actionButton = (
   { pageActions, runningActionOf }: RenderContext,
   kind: 'primary' | 'second' = 'second',
 ): VNode =>
-  textButton(actionLabel(action), () => pageActions.call({ name: 'topology', action }), {
+  textButton(actionLabel(action), () => pageActions.runCommand({ name: 'topology', action }), {
     kind,
     disabled: runningActionOf()?.kind === 'running',
   });
 
 /** Puts the news of a failover first while the old master is still down. */
 function prefixRecentFailover(
-  { events, snapshotTime, snapshot, findings, healthOf }: RenderContext,
+  { activityEntries: events, snapshotTime, snapshot, findings, healthOf }: RenderContext,
   problem: string,
 ): string {
   const takeover = findRecentFailover(events, snapshotTime)?.takeover;
   const [oldMaster, newMaster] = [takeover?.from, takeover?.to].map((id) =>
     snapshot.nodes.find((n) => n.id === id),
   );
-  if (!oldMaster || !newMaster || oldMaster.answer.kind === 'data' || observedRole(newMaster) !== 'master')
+  if (
+    !oldMaster ||
+    !newMaster ||
+    oldMaster.pollResult.kind === 'data' ||
+    observedRole(newMaster) !== 'master'
+  )
     return problem;
   const isOnlyProblem =
     findings.every(({ severity }) => severity === 'info') &&
@@ -270,7 +275,7 @@ function prefixRecentFailover(
 
 /** The worst problem; the side panel lists all of them. */
 const describeWorstProblem = (
-  { findings, health, snapshot, isExplainedByOperations }: RenderContext,
+  { findings, health, snapshot, areSymptomsExpected: isExplainedByOperations }: RenderContext,
   fullSentence: string,
 ): string => {
   if (isExplainedByOperations) return fullSentence;
@@ -291,7 +296,7 @@ const describeWorstProblem = (
 /** A healthy topology in one sentence. */
 function healthySummary({ snapshot, structure }: RenderContext): string {
   const { nodes } = snapshot;
-  const queriedCount = nodes.filter(({ answer }) => answer.kind !== 'notAsked').length;
+  const queriedCount = nodes.filter(({ pollResult }) => pollResult.kind !== 'notAsked').length;
   if (queriedCount < nodes.length)
     return t('No problems found; only {0} of {1} nodes could be queried', queriedCount, nodes.length);
   const hasReplicas = structure.shards.some((s) => s.replicas.length > 0);
@@ -316,13 +321,13 @@ function unfinishedHeader(state: Exclude<TopologyState, 'complete'>, context: Re
     case 'creating':
       return {
         tone: isWarningOrError(context.health.level) ? 'warning' : 'busy',
-        sentence,
+        headline: sentence,
         cells: labeledTextCells([t('What happens'), t('Nodes appear here as they start.')]),
       };
     case 'incomplete':
       return {
         tone: 'warning',
-        sentence,
+        headline: sentence,
         trailingControls: [actionButton('finishTopology', context), actionButton('removeTopology', context)],
         cells: labeledTextCells(
           [t('What happened'), t('A window was closed or disconnected while it was creating the topology.')],
@@ -330,10 +335,10 @@ function unfinishedHeader(state: Exclude<TopologyState, 'complete'>, context: Re
         ),
       };
     case 'partial':
-      if (context.snapshot.missing)
+      if (context.snapshot.missingParts)
         return {
           tone: 'warning',
-          sentence,
+          headline: sentence,
           trailingControls: [
             actionButton('startAll', context, 'primary'),
             actionButton('removeTopology', context),
@@ -345,7 +350,7 @@ function unfinishedHeader(state: Exclude<TopologyState, 'complete'>, context: Re
         };
       return {
         tone: 'warning',
-        sentence,
+        headline: sentence,
         trailingControls: [actionButton('removeTopology', context)],
         cells: labeledTextCells(
           [t('What happened'), t('Creating the topology was interrupted, or containers were removed.')],
@@ -356,14 +361,14 @@ function unfinishedHeader(state: Exclude<TopologyState, 'complete'>, context: Re
 }
 
 const liveBadge = ({ snapshot }: RenderContext): VNodeChild =>
-  snapshot.nodes.some((n) => n.answer.kind === 'data' || n.answer.kind === 'sentinel') &&
+  snapshot.nodes.some((n) => n.pollResult.kind === 'data' || n.pollResult.kind === 'sentinel') &&
   el(
     'span',
     { key: 'live', class: 'live', title: t('All values come from the nodes’ last replies.') },
     t('Live'),
   );
 
-type DataNodeAnswer = Extract<NodeAnswer, { kind: 'data' }>;
+type DataNodePollResult = Extract<PollResult, { kind: 'data' }>;
 
 /** Totals over the responding nodes; figures that none of them reports are left out. */
 function totalsRow(context: RenderContext): VNode {
@@ -371,21 +376,23 @@ function totalsRow(context: RenderContext): VNode {
   if (task) return el('p', { key: 'task', class: 'task' }, task);
   const { snapshot } = context;
   const respondingNodes = snapshot.nodes.flatMap((node) =>
-    node.answer.kind === 'data' ? [{ node, answer: node.answer }] : [],
+    node.pollResult.kind === 'data' ? [{ node, answer: node.pollResult }] : [],
   );
-  const answers = respondingNodes.map(({ answer }) => answer);
+  const pollResults = respondingNodes.map(({ answer: pollResult }) => pollResult);
   const masters = respondingNodes
     .filter(
-      ({ node, answer }) =>
-        answer.replication.role === 'master' && !isBeingDemotedBySentinels(node, snapshot),
+      ({ node, answer: pollResult }) =>
+        pollResult.replication.role === 'master' && !isBeingDemotedBySentinels(node, snapshot),
     )
-    .map(({ answer }) => answer);
-  const sum = (dataAnswers: readonly DataNodeAnswer[], read: (server: DataNodeAnswer['server']) => number) =>
-    dataAnswers.reduce((total, { server }) => total + read(server), 0);
-  const usedMemoryValues = answers.flatMap(({ server }) => server.usedMemory ?? []);
+    .map(({ answer: pollResult }) => pollResult);
+  const sum = (
+    dataPollResults: readonly DataNodePollResult[],
+    read: (server: DataNodePollResult['server']) => number,
+  ) => dataPollResults.reduce((total, { server }) => total + read(server), 0);
+  const usedMemoryValues = pollResults.flatMap(({ server }) => server.usedMemory ?? []);
   const lags = respondingNodes.flatMap(({ node }) => lagBytes(node, snapshot) ?? []);
   // A replica that its master does not list has no known lag, and may be far behind.
-  const replicaCount = answers.filter(({ replication }) => replication.role === 'replica').length;
+  const replicaCount = pollResults.filter(({ replication }) => replication.role === 'replica').length;
   const lagCoverage = lags.length < replicaCount ? t('{0} of {1} replicas', lags.length, replicaCount) : '';
   return el(
     'dl',
@@ -398,11 +405,11 @@ function totalsRow(context: RenderContext): VNode {
         totalCommandsSparkline(context),
       ),
     lags.length > 0 && labeledValueCell(t('Lag'), formatBytes(Math.max(...lags)), lagCoverage),
-    masters.length > 0 && labeledValueCell(t('Keys'), formatLocalNumber(sum(masters, (s) => s.keys))),
+    masters.length > 0 && labeledValueCell(t('Keys'), formatLocalNumber(sum(masters, (s) => s.keyCount))),
     usedMemoryValues.length > 0 &&
       labeledValueCell(t('Memory'), formatBytes(usedMemoryValues.reduce((a, b) => a + b))),
-    answers.length > 0 &&
-      labeledValueCell(t('Clients'), formatLocalNumber(sum(answers, (s) => s.connectedClients))),
+    pollResults.length > 0 &&
+      labeledValueCell(t('Clients'), formatLocalNumber(sum(pollResults, (s) => s.connectedClients))),
     connectionAddressCell(context),
   );
 }

@@ -8,12 +8,12 @@ import { withUnbreakableNames } from '../widgets/unbreakable-names';
 /**
  * The losses of data that the user has not dismissed. A certain loss comes before later ones that are only suspected.
  */
-export function dataLossBanner({ events, pageActions }: RenderContext): VNode | undefined {
+export function dataLossBanner({ activityEntries: events, pageActions }: RenderContext): VNode | undefined {
   const newLosses = events.filter(({ loss }) => loss === 'new');
   const firstLoss = newLosses.find(({ severity }) => severity === 'error') ?? newLosses[0];
   if (!firstLoss) return undefined;
   const { id, at, severity, what, details = [] } = firstLoss;
-  const dismiss = (): void => void pageActions.request({ name: 'dismissLosses', entries: [id] });
+  const dismiss = (): void => void pageActions.callExtension({ name: 'dismissLosses', entries: [id] });
   return el(
     'div',
     { key: 'loss', class: `loss ${severity}` },

@@ -19,8 +19,8 @@ export function partitionHeader(
   const { snapshot, health, snapshotTime } = context;
   return {
     tone: health.level === 'error' ? 'outage' : 'warning',
-    sentence: localize(partitionHeadline(partition)),
-    title: localize(health.sentence),
+    headline: localize(partitionHeadline(partition)),
+    tooltip: localize(health.sentence),
     trailingControls: [
       el(
         'span',

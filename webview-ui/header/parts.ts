@@ -9,9 +9,9 @@ export interface HeaderContent {
   readonly tone: HeaderTone;
   /** Replaces the icon of the tone. */
   readonly iconName?: IconName;
-  readonly sentence: string;
-  /** The full text if `sentence` is shortened. */
-  readonly title?: string;
+  readonly headline: string;
+  /** The full text if `headline` is shortened. */
+  readonly tooltip?: string;
   readonly trailingControls?: readonly VNodeChild[];
   readonly cells: VNode;
 }

@@ -4,7 +4,7 @@ import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import type { SlotMoveForm } from '../../src/protocol';
 import { type MasterSlots, type SlotMovePlan, slotsByMaster } from '../../src/topologies/slots/plans/moves';
 import {
-  DEFAULT_REBALANCE_THRESHOLD,
+  DEFAULT_REBALANCE_THRESHOLD_PERCENT,
   type MigrationRequest,
   planSlotMoves,
 } from '../../src/topologies/slots/plans/plan-migration';
@@ -134,7 +134,7 @@ export function slotCountInputOf(
 }
 
 export const thresholdInputOf = ({ threshold }: SlotMoveDraft): string =>
-  threshold ?? String(DEFAULT_REBALANCE_THRESHOLD);
+  threshold ?? String(DEFAULT_REBALANCE_THRESHOLD_PERCENT);
 export const weightInputOf = ({ weights }: SlotMoveDraft, id: string): string => weights[id] ?? '1';
 
 /** The request that the form describes, or a sentence that says what is missing. */

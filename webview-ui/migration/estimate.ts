@@ -29,7 +29,7 @@ let requestTimer: ReturnType<typeof setTimeout> | undefined;
 export function getOrRequestEstimate(
   moves: readonly SlotMove[],
   { serial }: SlotMoveDraft,
-  { request, redraw }: PageActions,
+  { callExtension: request, redraw }: PageActions,
 ): MigrationEstimateState {
   const key = JSON.stringify([serial, moves]);
   if (key !== requestedMovesKey) {

@@ -96,7 +96,7 @@ export const radioGroup = <Value extends string>(
           name: id,
           on: { change: () => onChange(value) },
           // The attribute has no effect once the user has clicked.
-          after: (input) => void Object.assign(input, { checked: value === selectedValue }),
+          afterRender: (input) => void Object.assign(input, { checked: value === selectedValue }),
         }),
         optionLabel,
       ),

@@ -44,7 +44,7 @@ export function migrationForm(draft: SlotMoveDraft, context: RenderContext): VNo
       key: `form ${draft.serial}`,
       'aria-labelledby': 'migration-title',
       on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && closeSlotMoveForm(redraw) },
-      after: (section) => focusNewForm(section, draft),
+      afterRender: (section) => focusNewForm(section, draft),
     },
     sectionHeading(
       'migration-title',
@@ -86,7 +86,7 @@ function planSection(
       formButtons(draft, [], context),
     ];
   const { redraw } = context.pageActions;
-  const drainedMasters = plan.shares.filter(({ before, after }) => before > 0 && after === 0);
+  const drainedMasters = plan.slotCountChanges.filter(({ before, after }) => before > 0 && after === 0);
   return [
     migrationEstimateBox(getOrRequestEstimate(plan.moves, draft, context.pageActions), draft, redraw),
     // Servers do this to a master that loses its last slot (`cluster-allow-replica-migration`).

@@ -14,10 +14,10 @@ const STALL_TIMEOUT_MS = 10_000;
 export type OpenSlotsState = 'none' | 'unknown' | 'moving' | 'left';
 
 interface OpenSlotsObservation {
-  readonly topology: string;
+  readonly topologyId: string;
   readonly slots: string;
   /** When open slots were first seen, and when they last changed, ms. */
-  readonly since: number;
+  readonly firstSeenAt: number;
   readonly changedAt: number | undefined;
 }
 
@@ -35,10 +35,10 @@ export function observeOpenSlots(
     return 'none';
   }
   const slots = openSlots.join();
-  if (observation?.topology !== topologyId)
-    observation = { topology: topologyId, slots, since: now, changedAt: undefined };
+  if (observation?.topologyId !== topologyId)
+    observation = { topologyId, slots, firstSeenAt: now, changedAt: undefined };
   else if (observation.slots !== slots) observation = { ...observation, slots, changedAt: now };
-  const { since, changedAt } = observation;
+  const { firstSeenAt: since, changedAt } = observation;
   if (changedAt !== undefined && now - changedAt < STALL_TIMEOUT_MS) return 'moving';
   if (now - (changedAt ?? since) >= STALL_TIMEOUT_MS) return 'left';
   return now - since < OPEN_SLOT_GRACE_MS ? 'none' : 'unknown';

@@ -15,7 +15,10 @@ import { hasOpenSlotsError, type OpenSlotsState, observeOpenSlots } from './open
 let actionError: string | undefined;
 
 /** Sends an action on the migration. Its effect shows in the migration's progress. */
-function sendMigrationAction(action: PageMigrationAction, { request, redraw }: PageActions): void {
+function sendMigrationAction(
+  action: PageMigrationAction,
+  { callExtension: request, redraw }: PageActions,
+): void {
   actionError = undefined;
   request({ name: 'migration', action }).then((result) => {
     if (!result.ok) actionError = result.message;
@@ -28,7 +31,7 @@ export function migrationHeader(
   openSlots: readonly number[],
   context: RenderContext,
 ): HeaderContent | undefined {
-  const { snapshot, migration, snapshotTime, findings } = context;
+  const { snapshot, migrationStatus: migration, snapshotTime, findings } = context;
   if (snapshot.shape !== 'cluster' || isReadOnly(snapshot)) return undefined;
   const { progress } = migration;
   const isStarting = isMigrationStarting(migration);
@@ -42,7 +45,7 @@ export function migrationHeader(
   if (isStarting)
     return {
       tone: 'busy',
-      sentence: t('Moving slots'),
+      headline: t('Moving slots'),
       cells: labeledTextCells([t('State'), t('Preparing…')]),
     };
   if (slotsState === 'none' || hasOpenSlotsError(findings)) return undefined;
@@ -60,8 +63,8 @@ function runningMigrationHeader(progress: MigrationProgress, { pageActions }: Re
   const doneFraction = slotsTotal === 0 ? 0 : slotsDone / slotsTotal;
   return {
     tone: 'busy',
-    sentence: slotsTotal === 1 ? t('Moving 1 slot') : t('Moving {0} slots', formatLocalNumber(slotsTotal)),
-    title: `${migrationStateLabel(progress)} · ${migrationMethodLabel(method)}`,
+    headline: slotsTotal === 1 ? t('Moving 1 slot') : t('Moving {0} slots', formatLocalNumber(slotsTotal)),
+    tooltip: `${migrationStateLabel(progress)} · ${migrationMethodLabel(method)}`,
     trailingControls: [
       actionError !== undefined &&
         el('span', { key: 'refused', class: 'failed', role: 'alert' }, actionError),
@@ -107,7 +110,7 @@ function runningMigrationHeader(progress: MigrationProgress, { pageActions }: Re
   };
 }
 
-function migrationStateLabel({ state, current }: MigrationProgress): string {
+function migrationStateLabel({ state, currentMoves: current }: MigrationProgress): string {
   switch (state) {
     case 'running':
       return t('in progress');
@@ -122,7 +125,7 @@ function migrationStateLabel({ state, current }: MigrationProgress): string {
 const MAX_LISTED_MOVES = 6;
 
 /** The activity's item for the moves in progress, with their remarks. */
-export function runningMigrationItem({ migration, snapshot }: RenderContext): VNodeChild {
+export function runningMigrationItem({ migrationStatus: migration, snapshot }: RenderContext): VNodeChild {
   const { progress } = migration;
   if (!progress) return undefined;
   const nameOf = (id: string) => snapshot.nodes.find((n) => n.id === id)?.name ?? id;
@@ -137,7 +140,7 @@ export function runningMigrationItem({ migration, snapshot }: RenderContext): VN
       'ol',
       { class: 'steps' },
       ...progress.remarks.map((remark, i) => step(`remark ${i}`, localize(remark))),
-      ...progress.current
+      ...progress.currentMoves
         .slice(0, MAX_LISTED_MOVES)
         .map(({ from, to, slots }) =>
           step(`${from} ${to}`, `${nameOf(from)} → ${nameOf(to)}: ${formatSlots(slots)}`),
@@ -160,7 +163,7 @@ function openSlotsHeader(
   const isMoving = slotsState === 'moving';
   return {
     tone: isMoving ? 'busy' : 'warning',
-    sentence: describeOpenSlots(openSlots.length, slotsState),
+    headline: describeOpenSlots(openSlots.length, slotsState),
     trailingControls: [actionButton(t('Finish'), 'finish'), actionButton(t('Undo'), 'undo')],
     cells: labeledTextCells(
       [t('Slots'), formatSlots(toSlotRanges(openSlots), 4)],
@@ -194,14 +197,14 @@ function describeOpenSlots(count: number, slotsState: OpenSlotsState): string {
  * Set from the extension's confirmation that the migration has started until its first status arrives; holds the last
  * outcome known before.
  */
-let pendingStart: { readonly previousResult: MigrationStatus['ended'] } | undefined;
-let latestResult: MigrationStatus['ended'];
+let pendingStart: { readonly previousResult: MigrationStatus['lastOutcome'] } | undefined;
+let latestResult: MigrationStatus['lastOutcome'];
 
 /** Asks the extension to start the migration. The form stays open until it has started, or shows why it did not. */
 export function requestMigrationStart(
   draft: SlotMoveDraft,
   moves: readonly SlotMove[],
-  { request, redraw }: PageActions,
+  { callExtension: request, redraw }: PageActions,
 ): void {
   draft.starting = true;
   draft.refused = undefined;
@@ -220,7 +223,7 @@ export function requestMigrationStart(
 }
 
 /** Whether a migration has started but has not reported any status yet. */
-export function isMigrationStarting({ progress, ended }: MigrationStatus): boolean {
+export function isMigrationStarting({ progress, lastOutcome: ended }: MigrationStatus): boolean {
   latestResult = ended;
   if (progress || (ended && ended !== pendingStart?.previousResult)) pendingStart = undefined;
   return pendingStart !== undefined;

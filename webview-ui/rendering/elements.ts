@@ -3,15 +3,15 @@
  */
 export interface VNode {
   readonly tag: string;
-  readonly svg: boolean;
+  readonly isSvg: boolean;
   /** Identifies an element among its siblings across renders; without a key, its position does. */
   readonly key: string | undefined;
   readonly attributes: Readonly<Record<string, AttributeValue>>;
   /** Set through the CSSOM, never as an attribute: the page's CSP forbids inline styles. */
   readonly css: Readonly<Record<string, string>>;
-  readonly on: Readonly<Record<string, Listener>>;
+  readonly listeners: Readonly<Record<string, Listener>>;
   /** Called with the element after it was created or patched, for what only code can do (draw on a canvas, measure). */
-  readonly after: ((element: Element) => void) | undefined;
+  readonly afterRender: ((element: Element) => void) | undefined;
   readonly children: readonly VNodeChild[];
 }
 
@@ -19,14 +19,14 @@ export type VNodeChild = VNode | string | undefined | false;
 export type AttributeValue = string | number | boolean | undefined;
 type Listener = (event: never) => void;
 
-interface SpecialOptions {
+interface NonAttributeOptions {
   readonly key?: string;
   readonly css?: Readonly<Record<string, string>>;
   readonly on?: Readonly<Record<string, Listener>>;
-  readonly after?: (element: Element) => void;
+  readonly afterRender?: (element: Element) => void;
 }
-type ElementOptions = SpecialOptions & {
-  readonly [attribute: string]: AttributeValue | SpecialOptions[keyof SpecialOptions];
+type ElementOptions = NonAttributeOptions & {
+  readonly [attribute: string]: AttributeValue | NonAttributeOptions[keyof NonAttributeOptions];
 };
 
 function createVNode(
@@ -41,11 +41,11 @@ function createVNode(
     if (!allowedAttributes.has(name)) assertAllowedAttribute(name);
     attributes[name] = options[name] as AttributeValue;
   }
-  const { key, css = EMPTY, on = EMPTY, after } = options;
-  return { tag, svg: isSvg, key, attributes, css, on, after, children };
+  const { key, css = EMPTY, on = EMPTY, afterRender: after } = options;
+  return { tag, isSvg, key, attributes, css, listeners: on, afterRender: after, children };
 }
 
-const SPECIAL_OPTION_NAMES = new Set(['key', 'css', 'on', 'after']);
+const SPECIAL_OPTION_NAMES = new Set(['key', 'css', 'on', 'afterRender']);
 const EMPTY = {};
 /** Attribute names that have passed the check: there are few names but thousands of elements. */
 const allowedAttributes = new Set<string>();

@@ -60,10 +60,10 @@ function keyOf(description: VNode | undefined, index: number): string {
 
 function createNode(child: PresentChild): ChildNode {
   if (typeof child === 'string') return document.createTextNode(child);
-  const node = child.svg
+  const node = child.isSvg
     ? document.createElementNS(SVG_NAMESPACE, child.tag)
     : document.createElement(child.tag);
-  for (const type of Object.keys(child.on)) listen(node, type);
+  for (const type of Object.keys(child.listeners)) listen(node, type);
   updateElement(node, child);
   return node;
 }
@@ -75,12 +75,12 @@ function updateElement(node: Element, vnode: VNode): void {
   setAttributes(node, previous?.attributes ?? {}, vnode.attributes);
   setCss(node as HTMLElement, previous?.css ?? {}, vnode.css);
   patchChildren(node, vnode.children);
-  vnode.after?.(node);
+  vnode.afterRender?.(node);
 }
 
 /** Each element keeps one listener per event type, which calls the handler of the latest description. */
 function listen(node: Element, type: string): void {
-  node.addEventListener(type, (event) => vnodes.get(node)?.on[type]?.(event as never));
+  node.addEventListener(type, (event) => vnodes.get(node)?.listeners[type]?.(event as never));
 }
 
 function setAttributes(node: Element, previous: VNode['attributes'], attributes: VNode['attributes']): void {

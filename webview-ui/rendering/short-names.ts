@@ -5,7 +5,7 @@ import { memoizeLast } from './memo';
 
 /** Typed text and replies stay as they are, and an option cannot have elements in it. */
 const VERBATIM_TAG_PATTERN = /^(code|pre|textarea|select|vscode-dropdown)$/;
-const isVerbatim = ({ tag, svg, attributes }: VNode): boolean =>
+const isVerbatim = ({ tag, isSvg: svg, attributes }: VNode): boolean =>
   svg || VERBATIM_TAG_PATTERN.test(tag) || 'data-verbatim' in attributes;
 
 /** In such a command, a node's name is that of its container. */

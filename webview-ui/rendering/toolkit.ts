@@ -11,6 +11,6 @@ import {
 } from '@vscode/webview-ui-toolkit';
 
 /** Registers the controls used in forms; everything else on the page is our own. */
-export function registerToolkit(): void {
+export function registerWebComponents(): void {
   provideVSCodeDesignSystem().register(vsCodeCheckbox(), vsCodeDropdown(), vsCodeOption(), vsCodeTextField());
 }

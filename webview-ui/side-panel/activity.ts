@@ -50,7 +50,7 @@ export function expandActivityEntry(id: string): void {
 }
 
 /** Expands a recent failover once. */
-export function autoExpandRecentFailover({ events, snapshotTime }: RenderContext): void {
+export function autoExpandRecentFailover({ activityEntries: events, snapshotTime }: RenderContext): void {
   const takeover = findRecentFailover(events, snapshotTime);
   if (!takeover || takeover.id === autoExpandedId) return;
   expandedIds = new Set([...expandedIds].filter((id) => id !== autoExpandedId)).add(takeover.id);
@@ -62,10 +62,10 @@ export function autoExpandRecentFailover({ events, snapshotTime }: RenderContext
  * @param hasSpaceBelow whether the steps of the current or latest failover go below the diagram
  */
 export function activityPanel(context: RenderContext, hasSpaceBelow: boolean): readonly VNodeChild[] {
-  const { events, snapshotTime, snapshot, pageActions } = context;
+  const { activityEntries: events, snapshotTime, snapshot, pageActions } = context;
   const failovers = failoversInProgress(snapshot);
   const runningPart =
-    (failovers.length > 0 || context.migration.progress) &&
+    (failovers.length > 0 || context.migrationStatus.progress) &&
     runningSection(failovers, runningMigrationItem(context));
   const isRunningPartBelow = hasSpaceBelow && failovers.length > 0;
   const entryBelowDiagram = hasSpaceBelow && !isRunningPartBelow ? latestExpandedFailover(events) : undefined;
@@ -97,7 +97,7 @@ const latestExpandedFailover = (events: readonly ActivityEntry[]): ActivityEntry
   );
 
 /** The current or recent failover below the diagram, while the side panel shows a node instead of the activity. */
-export function failoverBelowDiagram({ snapshot, events }: RenderContext): VNodeChild {
+export function failoverBelowDiagram({ snapshot, activityEntries: events }: RenderContext): VNodeChild {
   const failovers = failoversInProgress(snapshot);
   if (failovers.length > 0) return placeBelowDiagram(runningSection(failovers, undefined));
   const entryBelowDiagram = latestExpandedFailover(events);
@@ -108,14 +108,14 @@ const stepsBelowDiagram = (entry: ActivityEntry): VNode =>
   placeBelowDiagram(sectionHeading('steps-title', localize(entry.what), undefined), stepList(entry));
 
 /** The ids of the entries whose slots can still be moved back. */
-const reversibleEntryIds = ({ events, structure }: RenderContext): string[] =>
+const reversibleEntryIds = ({ activityEntries: events, structure }: RenderContext): string[] =>
   events
     .filter(({ moves }) => moves && Array.isArray(reverseMoves(structure.shards, moves)))
     .map(({ id }) => id);
 
 /** The newest entries about one node. */
 export function nodeActivitySection(node: NodeSnapshot, context: RenderContext): VNodeChild {
-  const { events, snapshotTime, pageActions } = context;
+  const { activityEntries: events, snapshotTime, pageActions } = context;
   const nodeEntries = events
     .filter((entry) => [entry, ...(entry.steps ?? [])].some(({ nodes }) => nodes.includes(node.id)))
     .slice(0, 8);
@@ -156,7 +156,7 @@ const runningSection = (failovers: readonly FailoverProgress[], migration: VNode
           el(
             'ol',
             { class: 'steps' },
-            ...stages.map(({ what, state, detail }) =>
+            ...stages.map(({ title: what, state, detail }) =>
               el(
                 'li',
                 {
@@ -354,7 +354,7 @@ function entryItem(
   toggle: () => void,
   pageActions: PageActions,
 ): VNode {
-  const { showReport, request } = pageActions;
+  const { showReport, callExtension: request } = pageActions;
   const { id, severity, what, details, drill, programs, moves } = entry;
   const at = activitySortTimeOf(entry);
   const steps = mainFailoverSteps(entry);

@@ -9,12 +9,16 @@ const MIN_PAGE_WIDTH = 920;
 const HEADER_HEIGHT = 160;
 const MIN_FREE_HEIGHT = 220;
 
-const stageHeight = (): number | undefined => observedHeightOf(document.querySelector('.stage'));
+const diagramColumnHeight = (): number | undefined => observedHeightOf(document.querySelector('.stage'));
 
 /** Whether the window has room left below the diagram, where long texts need not wrap as they do in the side panel. */
-export function hasRoomBelowDiagram({ consoleNode, asTable, snapshot }: RenderContext): boolean {
+export function hasRoomBelowDiagram({
+  consoleNode,
+  showsNodeTable: asTable,
+  snapshot,
+}: RenderContext): boolean {
   if (consoleNode || asTable || snapshot.exercise || innerWidth < MIN_PAGE_WIDTH) return false;
-  const height = stageHeight();
+  const height = diagramColumnHeight();
   return height !== undefined && HEADER_HEIGHT + height + MIN_FREE_HEIGHT <= innerHeight;
 }
 
@@ -23,4 +27,8 @@ export function hasRoomBelowDiagram({ consoleNode, asTable, snapshot }: RenderCo
  * readers, it keeps its place.
  */
 export const placeBelowDiagram = (...children: VNodeChild[]): VNode =>
-  el('div', { key: 'below', class: 'below-stage', css: { top: `${stageHeight() ?? 0}px` } }, ...children);
+  el(
+    'div',
+    { key: 'below', class: 'below-stage', css: { top: `${diagramColumnHeight() ?? 0}px` } },
+    ...children,
+  );

@@ -27,7 +27,7 @@ export function builtInStepContent(
     ...stepFeedback(context, stepId),
     ...findingNotices(
       context,
-      findStepShortcomings(stepId, snapshot).flatMap(({ nodes = [] }) => nodes),
+      findStepShortcomings(stepId, snapshot).flatMap(({ nodeIds: nodes = [] }) => nodes),
     ),
   ];
 }
@@ -74,7 +74,7 @@ function stepFeedback(context: RenderContext, step: BuiltInExerciseStepId): VNod
     ];
   return shortcomings
     .slice(0, 2)
-    .map(({ what, isMistake }, i) =>
+    .map(({ message: what, isMistake }, i) =>
       el(
         'p',
         { key: `missing ${i}`, class: isMistake ? 'mistake warning' : 'dim' },

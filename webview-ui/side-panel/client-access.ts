@@ -18,10 +18,10 @@ let chosenLocation: ClientOrigin | undefined;
 /**
  * One line on whether a client can connect. It expands to the three client locations, and the fix for the chosen one.
  */
-export function clientAccessDetails({ access, pageActions }: RenderContext): VNodeChild {
+export function clientAccessDetails({ clientAccess: access, pageActions }: RenderContext): VNodeChild {
   if (!access) return undefined;
   const location = chosenLocation ?? findFailingClientLocation(access) ?? 'host';
-  const { cure: accessFix } = access[location];
+  const { suggestedFix: accessFix } = access[location];
   const isBlocked = findClientLocationToWarnAbout(access, chosenLocation) !== undefined;
   const question = t('Where does your client run?');
   const labelsByLocation = {
@@ -52,7 +52,7 @@ export function clientAccessDetails({ access, pageActions }: RenderContext): VNo
         pageActions.redraw();
       },
     ),
-    ...(accessFix ? accessFixSections(accessFix) : []).flatMap(({ what, lines }) => [
+    ...(accessFix ? accessFixSections(accessFix) : []).flatMap(({ instruction: what, lines }) => [
       el('p', {}, localize(what)),
       lines.length > 0 && el('pre', { class: 'mono' }, lines.join('\n')),
     ]),

@@ -1,4 +1,4 @@
-import { awaitsManualWiring } from '../../src/core/model/manual-mode';
+import { awaitsManualSetup } from '../../src/core/model/manual-mode';
 import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
 import type { ExerciseProgress } from '../../src/core/stored/exercise-progress';
 import { currentStepPhaseOf, exercisePlanOf } from '../../src/learn/exercises/plan-of';
@@ -26,15 +26,15 @@ export function exercisePanel(context: RenderContext): readonly VNode[] {
   const { done: doneStepCount } = progress;
   const isBuiltIn = builtInStepsOf(progress).length > 0;
   if (doneStepCount !== panelState.done && !isBuiltIn) revealStepResult(doneStepCount);
-  const endExercise = () => pageActions.call({ name: 'topology', action: 'endExercise' });
+  const endExercise = () => pageActions.runCommand({ name: 'topology', action: 'endExercise' });
   const beginAgain = () =>
-    void pageActions.request({ name: 'step', action: 'beginAgain', step: doneStepCount });
+    void pageActions.callExtension({ name: 'step', action: 'beginAgain', step: doneStepCount });
   return [
     el(
       'section',
       {
         key: 'exercise',
-        class: `exercise${isBuiltIn ? ' built-in' : ''}${awaitsManualWiring(snapshot) ? ' wiring' : ''}`,
+        class: `exercise${isBuiltIn ? ' built-in' : ''}${awaitsManualSetup(snapshot) ? ' wiring' : ''}`,
         'aria-labelledby': 'exercise-title',
       },
       sectionHeading(
@@ -144,10 +144,10 @@ function stepItem(
 }
 
 function instructions(context: RenderContext, progress: ExerciseProgress, step: ExerciseStep): VNodeChild[] {
-  const { snapshot, stepStatus } = context;
+  const { snapshot, exerciseStepStatus: stepStatus } = context;
   const builtInStep = currentBuiltInStep(snapshot);
   const { kind, help } = exercisePlanOf(progress);
-  const failure = stepStatus?.step === progress.done && stepStatus.failure;
+  const failure = stepStatus?.step === progress.done && stepStatus.requestError;
   return [
     ...(builtInStep
       ? builtInStepContent(context, step, builtInStep)

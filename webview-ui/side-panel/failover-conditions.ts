@@ -1,7 +1,7 @@
 import type { FailoverCondition } from '../../src/core/model/rules/examination';
 import {
   describeConditionOutcome,
-  describeFailoverOutlook,
+  describeFailoverReadiness,
 } from '../../src/diagnosis/findings/outlook/failover-outlook';
 import { localize, t } from '../l10n';
 import { el, screenReaderOnly, type VNodeChild } from '../rendering/elements';
@@ -19,12 +19,12 @@ export function failoverConditionsDetails(conditions: readonly FailoverCondition
   return el(
     'details',
     { key: 'conditions', class: 'conditions' },
-    el('summary', {}, localize(describeFailoverOutlook(conditions))),
+    el('summary', {}, localize(describeFailoverReadiness(conditions))),
     el(
       'ul',
       {},
       ...conditions.map((condition) => {
-        const { id, what, outcome, reason } = condition;
+        const { id, description: what, outcome, reason } = condition;
         const outcomeLabel = localize(describeConditionOutcome(condition));
         return el(
           'li',

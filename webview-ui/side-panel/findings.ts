@@ -73,7 +73,7 @@ export function findingsPanel(context: RenderContext): readonly VNode[] {
       iconButton(
         'copy',
         t('Copy Diagnostics'),
-        () => pageActions.call({ name: 'topology', action: 'copyDiagnosis' }),
+        () => pageActions.runCommand({ name: 'topology', action: 'copyDiagnosis' }),
         { kind: 'small' },
       ),
       iconButton('close', t('Back to activity'), () => pageActions.showInSidePanel(ACTIVITY_SIDE_PANEL), {
@@ -86,7 +86,7 @@ export function findingsPanel(context: RenderContext): readonly VNode[] {
           { key: 'none', class: 'dim' },
           hidesFindings(context.snapshot)
             ? t('Findings are hidden in this exercise')
-            : context.notChecked || isReadOnly(context.snapshot)
+            : context.uncheckedNote || isReadOnly(context.snapshot)
               ? t('The checks that could be run found no problems.')
               : t('Nothing is wrong. Verify also checks that writes reach every replica.'),
         )
@@ -114,7 +114,7 @@ function groupItem(context: RenderContext, similarFindings: readonly Finding[]):
   return findingRow(context, {
     id: groupKeyOf(first),
     severity: first.severity,
-    words: t('{0} (and {1} more)', localize(first.what), formatLocalNumber(similarFindings.length - 1)),
+    title: t('{0} (and {1} more)', localize(first.what), formatLocalNumber(similarFindings.length - 1)),
     // The user may be reading one of them while others appear.
     startsOpen: similarFindings.some(({ id }) => isExpandedById.get(id)),
     renderBody: (id) =>
@@ -131,7 +131,7 @@ const findingItem = (context: RenderContext, finding: Finding, index: number): V
   findingRow(context, {
     id: finding.id,
     severity: finding.severity,
-    words: localize(finding.what),
+    title: localize(finding.what),
     // It stays expanded if a worse one appears above it, because the user may be reading it.
     startsOpen: index === 0,
     renderBody: (id) => findingBody(context, finding, id),
@@ -141,7 +141,7 @@ const findingItem = (context: RenderContext, finding: Finding, index: number): V
 interface FindingRow {
   readonly id: string;
   readonly severity: FindingSeverity;
-  readonly words: string;
+  readonly title: string;
   /** Whether it is expanded until the user chooses. */
   readonly startsOpen: boolean;
   readonly renderBody: (id: string) => VNode;
@@ -150,7 +150,7 @@ interface FindingRow {
 
 function findingRow(
   { pageActions }: RenderContext,
-  { id, severity, words, startsOpen, renderBody, symptoms = [] }: FindingRow,
+  { id, severity, title: words, startsOpen, renderBody, symptoms = [] }: FindingRow,
 ): VNode {
   const isOpen = getOrCreate(isExpandedById, id, () => startsOpen);
   const bodyId = `finding ${id}`.replace(/[^\w-]/g, '-');
@@ -201,7 +201,7 @@ function severityLabel(severity: FindingSeverity): string {
 
 function findingBody(
   context: RenderContext,
-  { id, why, evidence, remedy, commands = [] }: Finding,
+  { id, why, evidence, remedy, shellCommands: commands = [] }: Finding,
   bodyId: string,
 ): VNode {
   const { snapshot, pageActions, runningActionOf, nextStart } = context;
@@ -218,7 +218,7 @@ function findingBody(
       el(
         'dl',
         { key: 'evidence', class: 'proof', 'aria-label': t('Evidence') },
-        ...evidence.map(({ node, words: evidenceText }, i) =>
+        ...evidence.map(({ node, content: evidenceText }, i) =>
           // Words in parentheses are our own observation.
           el(
             'div',
@@ -239,11 +239,15 @@ function findingBody(
       ),
     remedy.kind === 'action' &&
       !isReadOnly(snapshot) &&
-      textButton(t('Repair…'), () => pageActions.call({ name: 'topology', action: 'fix', finding: id }), {
-        key: 'fix',
-        kind: 'second',
-        title: t('Shows every command before it is sent'),
-        disabled: runningActionOf()?.kind === 'running',
-      }),
+      textButton(
+        t('Repair…'),
+        () => pageActions.runCommand({ name: 'topology', action: 'fix', finding: id }),
+        {
+          key: 'fix',
+          kind: 'second',
+          title: t('Shows every command before it is sent'),
+          disabled: runningActionOf()?.kind === 'running',
+        },
+      ),
   );
 }

@@ -61,23 +61,26 @@ interface LagChartOptions {
   /** Bytes that its master writes per second. */
   readonly bytesPerSecond: number | undefined;
   /** Time at the right edge, ms since 1970. */
-  readonly until: number;
+  readonly endTimeMs: number;
 }
 
 /** Lag in bytes over the last five minutes, drawn on a canvas; the figures beside it are text. */
 export function lagChart(options: LagChartOptions): VNode {
   return el(
     'div',
-    { class: 'curve', after: (frame) => void observedWidthOf(frame) },
+    { class: 'curve', afterRender: (frame) => void observedWidthOf(frame) },
     el('canvas', {
       role: 'img',
       'aria-label': t('How many bytes {0} lagged behind in the last five minutes', options.name),
-      after: (canvas) => drawWhenVisible(canvas, () => paint(canvas as HTMLCanvasElement, options)),
+      afterRender: (canvas) => drawWhenVisible(canvas, () => paint(canvas as HTMLCanvasElement, options)),
     }),
   );
 }
 
-function paint(canvas: HTMLCanvasElement, { lagSamples, bytesPerSecond, until }: LagChartOptions): void {
+function paint(
+  canvas: HTMLCanvasElement,
+  { lagSamples, bytesPerSecond, endTimeMs: until }: LagChartOptions,
+): void {
   const width = observedWidthOf(canvas.parentElement) ?? 0;
   const scale = window.devicePixelRatio || 1;
   const redrawTimeKey = reducedMotion.matches ? Math.floor(until / REDUCED_MOTION_INTERVAL_MS) : until;
@@ -92,7 +95,7 @@ function paint(canvas: HTMLCanvasElement, { lagSamples, bytesPerSecond, until }:
   const axisMax = lagAxisMax(points, bytesPerSecond);
   const y = (bytes: number) => BASELINE_Y - (bytes / axisMax) * (BASELINE_Y - 2);
   context.lineWidth = 1;
-  context.strokeStyle = colors.dim;
+  context.strokeStyle = colors.dimText;
   context.globalAlpha = 0.35;
   stroke(context, [
     { x: 0, y: BASELINE_Y + 1.5 },

@@ -43,13 +43,13 @@ export function nextStartDetails(context: RenderContext): VNodeChild {
             localize(problem.what),
             ' ',
             ...sourceLineButtons(context, [problem]),
-            ...problem.byHand.map((edit) => el('p', { class: 'dim' }, localize(edit))),
+            ...problem.manualSteps.map((edit) => el('p', { class: 'dim' }, localize(edit))),
           ),
         ),
       ),
     ),
     nextStart.hasPatch &&
-      textButton(t('Show Patch'), () => pageActions.call({ name: 'topology', action: 'fixFiles' }), {
+      textButton(t('Show Patch'), () => pageActions.runCommand({ name: 'topology', action: 'fixFiles' }), {
         key: 'patch',
         kind: 'second',
       }),
@@ -63,7 +63,7 @@ export const sourceLineButtons = (
   problems: readonly NextStartProblem[],
 ): VNode[] =>
   problems
-    .flatMap(({ places }) => places)
+    .flatMap(({ filePositions: places }) => places)
     .map(({ file, name, line }, i) =>
       el(
         'button',
@@ -73,7 +73,8 @@ export const sourceLineButtons = (
           type: 'button',
           title: file,
           on: {
-            click: () => pageActions.call({ name: 'topology', action: 'fixFiles', place: { file, line } }),
+            click: () =>
+              pageActions.runCommand({ name: 'topology', action: 'fixFiles', place: { file, line } }),
           },
         },
         `${name}:${line}`,

@@ -21,7 +21,7 @@ export function moreNodeDetails(
     const request: typeof latestRequest = { node: nodeId };
     latestRequest = request;
     pageActions.redraw();
-    request.result = await pageActions.request({ name: 'nodeDetails', node: nodeId });
+    request.result = await pageActions.callExtension({ name: 'nodeDetails', node: nodeId });
     pageActions.redraw();
   };
   return el(
@@ -47,7 +47,7 @@ function detailsContent(result: PageCallResult | undefined): VNodeChild[] {
           'rows' in part
             ? nodeFactList(
                 `${i}`,
-                part.rows.map(([what, value]) => ({ what, value })),
+                part.rows.map(([what, value]) => ({ label: what, value })),
               )
             : 'lines' in part
               ? el('pre', { key: `${i}`, class: 'mono', tabindex: '0' }, part.lines)
@@ -63,7 +63,7 @@ export const nodeFactList = (key: string, facts: readonly NodeFact[]): VNode =>
   el(
     'dl',
     { key, class: 'facts-list' },
-    ...facts.flatMap(({ what, value, detail }, i) => [
+    ...facts.flatMap(({ label: what, value, detail }, i) => [
       el('dt', { key: `what ${i}` }, what),
       el('dd', { key: `value ${i}` }, value, detail && el('span', { class: 'dim' }, ` ${detail}`)),
     ]),

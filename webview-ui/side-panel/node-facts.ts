@@ -6,29 +6,31 @@ import {
 import { myselfEntryOf } from '../../src/core/model/cluster-facts';
 import { formatBytes, formatDuration, shortId } from '../../src/core/model/format';
 import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
-import type { NodeAnswer, NodeSnapshot } from '../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
 import { lagBytes, masterOf, nodeAddressOf, replicaEntryOnMaster } from '../../src/core/model/topology';
 import { formatLocalNumber, formatTimeOfDay, localizeAndJoin, t } from '../l10n';
 import { nodeRoleLabel, nodeStateLabel } from '../node-table';
 import type { RenderContext } from '../state/render-context';
 import { serverVersionLabel } from '../versions';
-import { describeFormerReplicationId, shortReplicationId } from './replication-ids';
+import { describePreviousReplicationId, shortReplicationId } from './replication-ids';
 import { masterReplicationStats, replicaLagStats } from './replication-stats';
 import { type NodeFact, sentinelFacts } from './sentinel-views';
 
-type DataNodeAnswer = Extract<NodeAnswer, { kind: 'data' }>;
+type DataNodePollResult = Extract<PollResult, { kind: 'data' }>;
 
 /** Everything known about a node, most frequently needed facts first. */
 export function nodeFacts(node: NodeSnapshot, context: RenderContext): readonly NodeFact[] {
-  const { answer } = node;
+  const { pollResult } = node;
   return [
-    { what: t('Role'), value: nodeRoleLabel(node, context), detail: masterDetail(node, context) },
-    { what: t('State'), value: nodeStateLabel(node, context) },
+    { label: t('Role'), value: nodeRoleLabel(node, context), detail: masterDetail(node, context) },
+    { label: t('State'), value: nodeStateLabel(node, context) },
     ...addressFacts(node, context),
     ...containerFacts(node),
     ...serverFacts(node),
-    ...(answer.kind === 'data' ? [...replicationFacts(node, answer, context), ...loadFacts(answer)] : []),
+    ...(pollResult.kind === 'data'
+      ? [...replicationFacts(node, pollResult, context), ...loadFacts(pollResult)]
+      : []),
     ...clusterFacts(node),
     ...sentinelFacts(node, context),
   ];
@@ -37,7 +39,7 @@ export function nodeFacts(node: NodeSnapshot, context: RenderContext): readonly 
 function masterDetail(node: NodeSnapshot, { snapshot }: RenderContext): string | undefined {
   const master = masterOf(node, snapshot);
   if (master) return t('of {0}', master.name);
-  const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const replication = node.pollResult.kind === 'data' ? node.pollResult.replication : undefined;
   return replication?.role === 'replica'
     ? t('of {0}', `${replication.masterHost}:${replication.masterPort}`)
     : undefined;
@@ -45,53 +47,53 @@ function masterDetail(node: NodeSnapshot, { snapshot }: RenderContext): string |
 
 function addressFacts(node: NodeSnapshot, { snapshot }: RenderContext): NodeFact[] {
   const { container, port } = node;
-  const published = findPublishedAddress(snapshot.engine, container);
+  const published = findPublishedAddress(snapshot.engineId, container);
   const hostNetworkAddress = container?.networkName === 'host' ? t('port {0} on its host', port) : undefined;
   return [
-    ...(container?.machine === undefined ? [] : [{ what: t('Machine'), value: container?.machine }]),
+    ...(container?.machine === undefined ? [] : [{ label: t('Machine'), value: container?.machine }]),
     {
-      what: t('Address'),
+      label: t('Address'),
       value:
         nodeAddressOf(node) ??
         hostNetworkAddress ??
         (!container
           ? t('unknown')
-          : container.cutOffFrom === undefined
+          : container.disconnectedFromNetwork === undefined
             ? t('no address while stopped')
             : t('no address while disconnected')),
     },
-    ...(published ? [publishedFact(published, snapshot.engine, container?.machine)] : []),
+    ...(published ? [publishedFact(published, snapshot.engineId, container?.machine)] : []),
     // Engines report published ports only while the container is running.
     ...(!published && container?.state === 'running'
-      ? [{ what: t('Published port'), value: t('not published') }]
+      ? [{ label: t('Published port'), value: t('not published') }]
       : []),
   ];
 }
 
 function publishedFact(
-  { address, onlyOn }: PublishedAddress,
+  { address, onlyOnMachine: onlyOn }: PublishedAddress,
   engine: string,
   machine: string | undefined,
 ): NodeFact {
   if (onlyOn !== undefined)
-    return { what: t('Published as'), value: address, detail: t('(reachable only from {0})', onlyOn) };
+    return { label: t('Published as'), value: address, detail: t('(reachable only from {0})', onlyOn) };
   const isOnThisMachine = (machine ?? remoteHostOf(engine)) === undefined;
-  return { what: isOnThisMachine ? t('On this machine') : t('Published as'), value: address };
+  return { label: isOnThisMachine ? t('On this machine') : t('Published as'), value: address };
 }
 
 function containerFacts({ container, pod }: NodeSnapshot): NodeFact[] {
   if (pod)
     return [
-      { what: t('Pod'), value: pod.name, detail: t('{0}, restarts: {1}', pod.status, pod.restartCount) },
-      { what: t('Container'), value: pod.container, isRarelyNeeded: true },
-      { what: t('Machine'), value: pod.machine ?? t('none'), isRarelyNeeded: true },
-      { what: t('Image'), value: pod.image, isRarelyNeeded: true },
+      { label: t('Pod'), value: pod.name, detail: t('{0}, restarts: {1}', pod.status, pod.restartCount) },
+      { label: t('Container'), value: pod.container, isRarelyNeeded: true },
+      { label: t('Machine'), value: pod.machine ?? t('none'), isRarelyNeeded: true },
+      { label: t('Image'), value: pod.image, isRarelyNeeded: true },
     ];
   if (!container) return [];
   return [
-    { what: t('Container'), value: container.name, detail: shortId(container.id), isRarelyNeeded: true },
-    { what: t('Docker status'), value: statusWithoutAge(container.status), isRarelyNeeded: true },
-    { what: t('Image'), value: container.image, isRarelyNeeded: true },
+    { label: t('Container'), value: container.name, detail: shortId(container.id), isRarelyNeeded: true },
+    { label: t('Docker status'), value: statusWithoutAge(container.status), isRarelyNeeded: true },
+    { label: t('Image'), value: container.image, isRarelyNeeded: true },
   ];
 }
 
@@ -102,43 +104,44 @@ function statusWithoutAge(status: string): string {
 
 function serverFacts(node: NodeSnapshot): NodeFact[] {
   const version = serverVersionLabel(node);
-  if (version === undefined || (node.answer.kind !== 'data' && node.answer.kind !== 'sentinel')) return [];
-  const { uptimeSeconds } = node.answer.server;
+  if (version === undefined || (node.pollResult.kind !== 'data' && node.pollResult.kind !== 'sentinel'))
+    return [];
+  const { uptimeSeconds } = node.pollResult.server;
   const uptime = uptimeSeconds === undefined ? undefined : t('up {0}', formatDuration(uptimeSeconds * 1000));
-  return [{ what: t('Server'), value: version, detail: uptime, isRarelyNeeded: true }];
+  return [{ label: t('Server'), value: version, detail: uptime, isRarelyNeeded: true }];
 }
 
 function replicationFacts(
   node: NodeSnapshot,
-  { replication }: DataNodeAnswer,
+  { replication }: DataNodePollResult,
   context: RenderContext,
 ): NodeFact[] {
   const { snapshot } = context;
-  const historyStart = context.history.of(node.id, 'historyBegan')?.last;
+  const historyStart = context.metricsHistory.seriesOf(node.id, 'historyBegan')?.last;
   const sinceLabel = historyStart && t('since {0}', formatTimeOfDay(historyStart.at));
   const replicationIdFact: NodeFact = {
-    what: t('Replication id'),
+    label: t('Replication id'),
     value: shortReplicationId(replication.replicationId),
     detail: localizeAndJoin(
-      [sinceLabel, describeFormerReplicationId(replication)].flatMap((phrase) =>
+      [sinceLabel, describePreviousReplicationId(replication)].flatMap((phrase) =>
         phrase ? text('{0}', phrase) : [],
       ),
       ', ',
     ),
     isRarelyNeeded: true,
   };
-  const offsetFact = { what: t('Offset'), value: formatLocalNumber(replication.offset) };
+  const offsetFact = { label: t('Offset'), value: formatLocalNumber(replication.offset) };
   if (replication.role === 'master') {
     const capacity = t('out of {0}', formatBytes(replication.backlogSize));
     return [
       offsetFact,
       {
-        what: t('Backlog'),
+        label: t('Backlog'),
         value: describeOfflineTolerance(masterReplicationStats(node, context)?.maxOfflineSeconds),
       },
       {
-        what: t('Backlog in use'),
-        value: formatBytes(replication.backlogHeld),
+        label: t('Backlog in use'),
+        value: formatBytes(replication.backlogUsedBytes),
         detail: capacity,
         isRarelyNeeded: true,
       },
@@ -153,16 +156,16 @@ function replicationFacts(
       : t('last contact {0} s ago', replication.lastIoSeconds);
   return [
     {
-      what: t('Link'),
-      value: replication.link === 'up' ? t('up') : t('down'),
+      label: t('Link'),
+      value: replication.linkStatus === 'up' ? t('up') : t('down'),
       detail: lastContact && `(${lastContact})`,
     },
     resyncFact(node, context),
     offsetFact,
     lag === undefined || !masterView
-      ? { what: t('Lag'), value: t('not reported by its master') }
+      ? { label: t('Lag'), value: t('not reported by its master') }
       : {
-          what: t('Lag'),
+          label: t('Lag'),
           value: formatBytes(lag),
           detail: t('(acknowledged {0} s ago)', masterView.lagSeconds),
         },
@@ -190,21 +193,21 @@ function resyncFact(node: NodeSnapshot, context: RenderContext): NodeFact {
       : predictedResync
         ? t('full synchronization')
         : t('unknown');
-  return { what: t('If it reconnects now'), value: label, isRarelyNeeded: true };
+  return { label: t('If it reconnects now'), value: label, isRarelyNeeded: true };
 }
 
-function loadFacts({ server }: DataNodeAnswer): NodeFact[] {
+function loadFacts({ server }: DataNodePollResult): NodeFact[] {
   const usedMemoryLabel = server.usedMemory === undefined ? t('unknown') : formatBytes(server.usedMemory);
   const limit = server.maxMemory > 0 ? t('out of {0}', formatBytes(server.maxMemory)) : `(${t('no limit')})`;
   return [
-    { what: t('Memory'), value: usedMemoryLabel, detail: limit },
-    { what: t('Keys'), value: formatLocalNumber(server.keys) },
+    { label: t('Memory'), value: usedMemoryLabel, detail: limit },
+    { label: t('Keys'), value: formatLocalNumber(server.keyCount) },
     {
-      what: t('Operations'),
+      label: t('Operations'),
       value: t('{0} per second', formatLocalNumber(server.opsPerSecond)),
       isRarelyNeeded: true,
     },
-    { what: t('Clients'), value: formatLocalNumber(server.connectedClients), isRarelyNeeded: true },
+    { label: t('Clients'), value: formatLocalNumber(server.connectedClients), isRarelyNeeded: true },
   ];
 }
 
@@ -214,8 +217,8 @@ function clusterFacts(node: NodeSnapshot): NodeFact[] {
   const slots = self.slots.length === 0 ? t('none') : formatSlots(self.slots, 8);
   const count = self.slots.length === 0 ? undefined : `(${formatLocalNumber(countSlots(self.slots))})`;
   return [
-    { what: t('Slots'), value: slots, detail: count },
-    { what: t('Config epoch'), value: formatLocalNumber(self.configEpoch), isRarelyNeeded: true },
-    { what: t('Node id'), value: self.id.slice(0, 12), isRarelyNeeded: true },
+    { label: t('Slots'), value: slots, detail: count },
+    { label: t('Config epoch'), value: formatLocalNumber(self.configEpoch), isRarelyNeeded: true },
+    { label: t('Node id'), value: self.id.slice(0, 12), isRarelyNeeded: true },
   ];
 }

@@ -81,7 +81,7 @@ function nodeToolbar(node: NodeSnapshot, { pageActions, runningActionOf, snapsho
   const isBusy = runningActionOf(node.id)?.kind === 'running';
   const needsPassword = discoveredCapabilities(node, snapshot).includes('locked');
   const actionHandler = (action: PageNodeAction) => () =>
-    pageActions.call({ name: 'node', node: node.id, action });
+    pageActions.runCommand({ name: 'node', node: node.id, action });
   const toolButton = (action: ToolbarAction) =>
     action === 'start' || action === 'stop'
       ? textButton(actionLabel(action), actionHandler(action), {
@@ -148,9 +148,9 @@ function lagSection(node: NodeSnapshot, context: RenderContext): VNodeChild {
     ),
     lagChart({
       name: node.name,
-      lagSamples: context.history.of(node.id, 'lagBytes'),
-      bytesPerSecond: masterReplicationStats(shard?.master, context)?.rate,
-      until: context.snapshotTime,
+      lagSamples: context.metricsHistory.seriesOf(node.id, 'lagBytes'),
+      bytesPerSecond: masterReplicationStats(shard?.master, context)?.bytesPerSecond,
+      endTimeMs: context.snapshotTime,
     }),
   );
 }

@@ -23,8 +23,8 @@ export function planStepContent(
   { text, question, actions }: ExerciseStep,
 ): VNodeChild[] {
   const awaitedPhase = currentStepPhaseOf(progress);
-  const { missing: unmetCheckMessage, doing: progressMessage } =
-    context.stepStatus?.step === progress.done ? context.stepStatus : {};
+  const { checkFailureReason: unmetCheckMessage, progressMessage } =
+    context.exerciseStepStatus?.step === progress.done ? context.exerciseStepStatus : {};
   return [
     exerciseParagraph(context, 'task', text),
     question && questionChoices(context, progress, question),
@@ -69,7 +69,7 @@ function questionChoices(
     ...choices.map((choiceText, i) => {
       const click = (): void => {
         if (!chosenAnswer)
-          void context.pageActions.request({
+          void context.pageActions.callExtension({
             name: 'step',
             action: 'answer',
             step: stepIndex,
@@ -104,11 +104,11 @@ function scrollIntoViewOnce(buttons: Element): void {
 function runButtons(context: RenderContext, stepIndex: number, hasRun: boolean, isRunning: boolean): VNode {
   const call = (action: 'run' | 'cancel') => (): void => {
     document.querySelector<HTMLElement>('.step-buttons .btn')?.focus();
-    void context.pageActions.request({ name: 'step', action, step: stepIndex });
+    void context.pageActions.callExtension({ name: 'step', action, step: stepIndex });
   };
   return el(
     'div',
-    { key: 'run', class: 'then step-buttons', after: scrollIntoViewOnce },
+    { key: 'run', class: 'then step-buttons', afterRender: scrollIntoViewOnce },
     textButton(hasRun ? t('Run Once More') : t('Run'), call('run'), {
       key: 'run',
       icon: 'debug-start',
@@ -165,7 +165,7 @@ function answerVerdict(
   );
 }
 
-const recordedReplyItem = ({ node, line, reply, isCut, what }: RecordedReply): VNode =>
+const recordedReplyItem = ({ node, line, reply, isCut: isTruncated, what }: RecordedReply): VNode =>
   what
     ? el('li', {}, localize(what))
     : el(
@@ -173,5 +173,5 @@ const recordedReplyItem = ({ node, line, reply, isCut, what }: RecordedReply): V
         { 'data-verbatim': '' },
         el('span', { class: 'dim' }, node ? `${node}> ` : '$ '),
         line,
-        reply.length > 0 && el('b', {}, [...reply, ...(isCut ? ['…'] : [])].join('\n')),
+        reply.length > 0 && el('b', {}, [...reply, ...(isTruncated ? ['…'] : [])].join('\n')),
       );

@@ -5,9 +5,11 @@ import { formatLocalNumber, t } from '../l10n';
 export const shortReplicationId = (id: string): string => id.slice(0, 8);
 
 /** The earlier history that a node's current one continues. */
-export function describeFormerReplicationId({ former }: MasterFacts | ReplicaFacts): string | undefined {
+export function describePreviousReplicationId({
+  formerHistory: former,
+}: MasterFacts | ReplicaFacts): string | undefined {
   return (
     former &&
-    t('its id was {0} until offset {1}', shortReplicationId(former.id), formatLocalNumber(former.until))
+    t('its id was {0} until offset {1}', shortReplicationId(former.id), formatLocalNumber(former.endOffset))
   );
 }

@@ -15,7 +15,7 @@ const RATE_WINDOW_MS = 10_000;
 export interface MasterReplicationStats {
   readonly replication: MasterFacts;
   /** Bytes written to its replication stream per second; undefined if unknown. */
-  readonly rate: number | undefined;
+  readonly bytesPerSecond: number | undefined;
   /**
    * How long a replica may be offline and still resume, s. Infinity if nothing is being written; undefined if unknown.
    */
@@ -35,33 +35,37 @@ export interface ReplicaLagStats {
 }
 
 const replicationOf = (node: NodeSnapshot | undefined): MasterFacts | ReplicaFacts | undefined =>
-  node?.answer.kind === 'data' ? node.answer.replication : undefined;
+  node?.pollResult.kind === 'data' ? node.pollResult.replication : undefined;
 const undefinedIfNaN = (n: number): number | undefined => (Number.isNaN(n) ? undefined : n);
 
 export function masterReplicationStats(
   master: NodeSnapshot | undefined,
-  { history }: RenderContext,
+  { metricsHistory: history }: RenderContext,
 ): MasterReplicationStats | undefined {
   const replication = replicationOf(master);
   if (!master || replication?.role !== 'master') return undefined;
-  const rate = meanRate(history.of(master.id, 'bytesPerSecond'));
-  return { replication, rate, maxOfflineSeconds: backlogCoverageSeconds(replication, rate ?? Number.NaN) };
+  const rate = meanRate(history.seriesOf(master.id, 'bytesPerSecond'));
+  return {
+    replication,
+    bytesPerSecond: rate,
+    maxOfflineSeconds: backlogCoverageSeconds(replication, rate ?? Number.NaN),
+  };
 }
 
 export function replicaLagStats(
   replica: NodeSnapshot,
   masterStats: MasterReplicationStats | undefined,
-  { snapshot, history }: RenderContext,
+  { snapshot, metricsHistory: history }: RenderContext,
 ): ReplicaLagStats {
   const replication = replicationOf(replica);
   // During a full copy, offsets do not tell how much is missing.
   const isSyncing = replication?.role === 'replica' && replication.syncInProgress;
   const lag = isSyncing ? undefined : undefinedIfNaN(bytesBehindMaster(replica, snapshot));
-  const rate = masterStats?.rate;
+  const rate = masterStats?.bytesPerSecond;
   return {
     lagBytes: lag,
     lagSeconds: lag === undefined || !rate ? undefined : lag / rate,
-    maxLagBytes: history.of(replica.id, 'lagBytes')?.maxValue(),
+    maxLagBytes: history.seriesOf(replica.id, 'lagBytes')?.maxValue(),
     secondsSinceLastContact: undefinedIfNaN(secondsSinceMasterContact(replica, snapshot)),
     predictedResync:
       replication?.role === 'replica' && masterStats
@@ -75,7 +79,7 @@ export function replicaLagStats(
  * ahead of its master's. It is not, so it is capped.
  */
 function predictResyncNow(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
-  const offset = replica.link === 'up' ? Math.min(replica.offset, master.offset) : replica.offset;
+  const offset = replica.linkStatus === 'up' ? Math.min(replica.offset, master.offset) : replica.offset;
   return predictResync({ ...replica, offset }, master);
 }
 

@@ -5,7 +5,7 @@ import type { RenderContext } from '../state/render-context';
 
 /** A fact about a node, as the side panel lists them. */
 export interface NodeFact {
-  readonly what: string;
+  readonly label: string;
   readonly value: string;
   readonly detail?: string | undefined;
   /** Rarely needed, so only shown under "More details". */
@@ -38,8 +38,8 @@ type ComparedColumn = 'master' | 'flags' | 'replicas' | 'sentinels' | 'quorum' |
 /** The views of all responding sentinels, one for each master that a sentinel monitors. */
 function collectSentinelViews({ structure, snapshot }: RenderContext): readonly SentinelColumns[] {
   return structure.sentinels.flatMap((sentinel) => {
-    if (sentinel.answer.kind !== 'sentinel') return [];
-    return sentinel.answer.views.map((view) => ({
+    if (sentinel.pollResult.kind !== 'sentinel') return [];
+    return sentinel.pollResult.masterViews.map((view) => ({
       sentinel,
       view,
       master: `${view.masterIp}:${view.masterPort}`,
@@ -59,10 +59,10 @@ function oldestHello(
   { otherSentinels }: SentinelView,
   sentinels: readonly NodeSnapshot[],
 ): SentinelHello | undefined {
-  const [oldest] = [...otherSentinels].sort((a, b) => b.lastHelloMs - a.lastHelloMs);
+  const [oldest] = [...otherSentinels].sort((a, b) => b.msSinceLastHello - a.msSinceLastHello);
   if (!oldest) return undefined;
-  const node = sentinels.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === oldest.runId);
-  return { from: node?.name ?? `${oldest.ip}:${oldest.port}`, agoMs: oldest.lastHelloMs };
+  const node = sentinels.find((n) => n.pollResult.kind === 'sentinel' && n.pollResult.myId === oldest.runId);
+  return { from: node?.name ?? `${oldest.ip}:${oldest.port}`, agoMs: oldest.msSinceLastHello };
 }
 
 function describeFlags({ flags, failoverState }: SentinelView): string {
@@ -92,7 +92,7 @@ const MAX_HELLO_AGE_MS = 6000;
 
 /** What a sentinel monitors, and where it differs from the majority. */
 export function sentinelFacts(node: NodeSnapshot, context: RenderContext): readonly NodeFact[] {
-  if (node.answer.kind !== 'sentinel') return [];
+  if (node.pollResult.kind !== 'sentinel') return [];
   const views = collectSentinelViews(context);
   return views
     .filter(({ sentinel }) => sentinel === node)
@@ -101,7 +101,7 @@ export function sentinelFacts(node: NodeSnapshot, context: RenderContext): reado
         const majority = majorityValue(views, column);
         const differs = majority !== undefined && majority !== nodeView[column];
         return {
-          what: label,
+          label,
           value: nodeView[column],
           detail: differs ? t('others report {0}', majority) : detail,
         };
@@ -115,11 +115,11 @@ export function sentinelFacts(node: NodeSnapshot, context: RenderContext): reado
         fact(t('Replicas'), 'replicas'),
         fact(t('Sentinels'), 'sentinels'),
         fact(t('Quorum'), 'quorum'),
-        { what: t('Quorum check'), value: view.quorumVerdict },
+        { label: t('Quorum check'), value: view.ckquorumReply },
         ...(helloAgeLabel
           ? [
               {
-                what: t('Last hello'),
+                label: t('Last hello'),
                 value: helloAgeLabel,
                 detail: isLate ? t('from {0}', oldestHello.from) : undefined,
               },

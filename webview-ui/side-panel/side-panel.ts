@@ -1,4 +1,4 @@
-import { awaitsManualWiring } from '../../src/core/model/manual-mode';
+import { awaitsManualSetup } from '../../src/core/model/manual-mode';
 import { localize, t } from '../l10n';
 import { currentSlotMoveDraft } from '../migration/draft';
 import { migrationForm } from '../migration/form';
@@ -52,11 +52,14 @@ export function sidePanel(context: RenderContext): VNode {
     ),
     !draft &&
       !selectedNode &&
-      !awaitsManualWiring(snapshot) &&
-      context.notChecked &&
-      el('p', { key: 'not checked', class: 'not-checked dim' }, localize(context.notChecked)),
+      !awaitsManualSetup(snapshot) &&
+      context.uncheckedNote &&
+      el('p', { key: 'not checked', class: 'not-checked dim' }, localize(context.uncheckedNote)),
     !draft && !selectedNode && !snapshot.exercise && clientAccessDetails(context),
-    !draft && !selectedNode && !snapshot.exercise && failoverConditionsDetails(context.conditions ?? []),
+    !draft &&
+      !selectedNode &&
+      !snapshot.exercise &&
+      failoverConditionsDetails(context.failoverConditions ?? []),
     !draft && !selectedNode && context.sidePanel.kind !== 'findings' && nextStartDetails(context),
     ...children,
   );
@@ -71,11 +74,11 @@ export function runningActionNote(runningAction: RunningAction | undefined): VNo
     'div',
     { key: 'running', class: 'running', role: 'status' },
     runningAction?.kind === 'running' &&
-      (runningAction.isExtensionSilent || !startsWithPrompt) &&
+      (runningAction.isExtensionUnresponsive || !startsWithPrompt) &&
       el(
         'p',
         { key: 'doing' },
-        runningAction.isExtensionSilent
+        runningAction.isExtensionUnresponsive
           ? t('{0}: still waiting for the extension to respond', label ?? '')
           : t('{0}: in progress', label ?? ''),
       ),
@@ -85,7 +88,7 @@ export function runningActionNote(runningAction: RunningAction | undefined): VNo
         { key: 'failed', class: 'failed' },
         statusIcon('error'),
         el('span', {}, t('{0} failed: {1}', label ?? '', runningAction.message)),
-        iconButton('close', t('Close'), runningAction.close, { kind: 'small' }),
+        iconButton('close', t('Close'), runningAction.dismiss, { kind: 'small' }),
       ),
     runningAction?.kind === 'failed' &&
       runningAction.remedies.length > 0 &&

@@ -33,7 +33,7 @@ export function exerciseStepHelp(
   const builtInStep = currentBuiltInStep(snapshot);
   const canShowSolution = isAnswered && currentStepOffersSolution(snapshot);
   const showFindings = (): void =>
-    void pageActions.request({ name: 'step', action: 'help', step: stepIndex, help: 'findings' });
+    void pageActions.callExtension({ name: 'step', action: 'help', step: stepIndex, help: 'findings' });
   const buttons = [
     hint !== undefined && revealButton(context, stepIndex, 'hint', t('Hint')),
     hidesFindings(snapshot) && textButton(t('Show Findings'), showFindings, { kind: 'small' }),
@@ -66,7 +66,7 @@ function revealButton(
   const click = async (): Promise<void> => {
     if (
       !revealedHelpKeys.delete(key) &&
-      (await pageActions.request({ name: 'step', action: 'help', step: stepIndex, help })).ok
+      (await pageActions.callExtension({ name: 'step', action: 'help', step: stepIndex, help })).ok
     )
       revealedHelpKeys.add(key);
     pageActions.redraw();
@@ -76,15 +76,21 @@ function revealButton(
 }
 
 /** Whether the topology takes no operation now. */
-export const isTopologyBusy = ({ runningActionOf, engineProblem, stepStatus }: RenderContext): boolean =>
-  engineProblem !== undefined || runningActionOf()?.kind === 'running' || stepStatus?.doing !== undefined;
+export const isTopologyBusy = ({
+  runningActionOf,
+  engineProblem,
+  exerciseStepStatus: stepStatus,
+}: RenderContext): boolean =>
+  engineProblem !== undefined ||
+  runningActionOf()?.kind === 'running' ||
+  stepStatus?.progressMessage !== undefined;
 
 export const exerciseActionButton = (
   context: RenderContext,
   action: PageTopologyAction,
   kind: 'second' | 'small',
 ): VNode =>
-  textButton(actionLabel(action), () => context.pageActions.call({ name: 'topology', action }), {
+  textButton(actionLabel(action), () => context.pageActions.runCommand({ name: 'topology', action }), {
     kind,
     disabled: isTopologyBusy(context) && action !== 'copyPassword',
   });
@@ -130,7 +136,7 @@ function actionLine(context: RenderContext, action: ExerciseStepAction): VNode {
   const { id, name } = action.node;
   return textButton(
     t('Start {0}', name),
-    () => context.pageActions.call({ name: 'node', node: id, action: 'start' }),
+    () => context.pageActions.runCommand({ name: 'node', node: id, action: 'start' }),
     {
       icon: 'debug-start',
       kind: 'small',
@@ -148,7 +154,7 @@ function commandLineButton({ pageActions }: RenderContext, { id, name }: NodeSna
         class: 'unfold',
         type: 'button',
         title: t('Type on {0}: {1}', name, line),
-        on: { click: () => pageActions.proposeCommand(name, line) },
+        on: { click: () => pageActions.prefillConsole(name, line) },
       },
       el('code', {}, line),
     ),

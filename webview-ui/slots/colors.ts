@@ -29,7 +29,7 @@ export function shardColorIndexes(
 export interface CanvasPalette {
   readonly shardColor: (shard: number) => string;
   readonly text: string;
-  readonly dim: string;
+  readonly dimText: string;
   readonly background: string;
   readonly error: string;
   readonly warning: string;
@@ -46,7 +46,7 @@ export function readCanvasPalette(element: Element): CanvasPalette {
   return {
     shardColor: (shard) => read(`--${shardColorClass(shard)}`),
     text: read('--fg'),
-    dim: read('--dim'),
+    dimText: read('--dim'),
     background: read('--bg'),
     error: read('--err'),
     warning: read('--warn'),

@@ -3,11 +3,11 @@ import { observedWidthOf } from '../rendering/measure';
 import { type CanvasPalette, readCanvasPalette, themeRevision } from './colors';
 import { slotRunLabel } from './labels';
 import type { SlotRun } from './owners';
-import { ribbonView } from './view';
+import { slotRibbonViewState } from './view';
 import type { SlotWindow } from './window';
 
 /** px */
-export const RIBBON_HEIGHT = 26;
+export const SLOT_RIBBON_HEIGHT_PX = 26;
 /** Minimum width of slots with an unusual state, px, so that they stay visible however many slots share a pixel. */
 const MIN_VISIBLE_WIDTH = 3;
 
@@ -15,7 +15,7 @@ interface RibbonCanvas {
   readonly context: CanvasRenderingContext2D;
   readonly width: number;
   readonly colors: CanvasPalette;
-  readonly window: SlotWindow;
+  readonly visibleSlots: SlotWindow;
   readonly xOfSlot: (slot: number) => number;
 }
 
@@ -29,31 +29,31 @@ export function drawSlotRibbon(
 ): void {
   const width = observedWidthOf(canvas.parentElement) ?? 0;
   const scale = globalThis.devicePixelRatio || 1;
-  const { visibleSlots, cursorSlot } = ribbonView;
+  const { visibleSlots, cursorSlot } = slotRibbonViewState;
   const inputs = [
     runs,
     plannedSlots.join(),
     width,
     scale,
     themeRevision(),
-    visibleSlots.first,
-    visibleSlots.count,
+    visibleSlots.firstSlot,
+    visibleSlots.slotCount,
     cursorSlot,
   ];
   const previousInputs = lastDrawInputs.get(canvas);
   if (width === 0 || (previousInputs && inputs.every((part, i) => part === previousInputs[i]))) return;
   lastDrawInputs.set(canvas, inputs);
   canvas.width = width * scale;
-  canvas.height = RIBBON_HEIGHT * scale;
+  canvas.height = SLOT_RIBBON_HEIGHT_PX * scale;
   canvas.style.width = `${width}px`;
-  canvas.style.height = `${RIBBON_HEIGHT}px`;
+  canvas.style.height = `${SLOT_RIBBON_HEIGHT_PX}px`;
   const context = canvas.getContext('2d');
   if (!context) return;
   context.scale(scale, scale);
-  const xOfSlot = (slot: number) => ((slot - visibleSlots.first) / visibleSlots.count) * width;
-  const ribbon = { context, width, colors: readCanvasPalette(canvas), window: visibleSlots, xOfSlot };
+  const xOfSlot = (slot: number) => ((slot - visibleSlots.firstSlot) / visibleSlots.slotCount) * width;
+  const ribbon = { context, width, colors: readCanvasPalette(canvas), visibleSlots, xOfSlot };
   const isVisible = ([first, last]: SlotRange): boolean =>
-    last >= visibleSlots.first && first < visibleSlots.first + visibleSlots.count;
+    last >= visibleSlots.firstSlot && first < visibleSlots.firstSlot + visibleSlots.slotCount;
   const visibleRuns = runs.filter(({ range }) => isVisible(range));
   const servedRuns = visibleRuns.filter(({ state }) => state === 'served');
   for (const run of servedRuns)
@@ -63,7 +63,7 @@ export function drawSlotRibbon(
     for (const range of intersectSlots([run.range], plannedSlots).filter(isVisible))
       drawHatchedRun(ribbon, { ...run, range });
   for (const run of visibleRuns) if (run.state !== 'served') drawHatchedRun(ribbon, run);
-  if (visibleSlots.count < SLOT_COUNT) drawOverview(ribbon);
+  if (visibleSlots.slotCount < SLOT_COUNT) drawOverview(ribbon);
   if (cursorSlot !== undefined) drawCursor(ribbon, cursorSlot);
 }
 
@@ -82,7 +82,7 @@ function drawServed(ribbon: RibbonCanvas, run: SlotRun): void {
   fillRun(ribbon, run, from, runWidth);
   if (colors.outline && runWidth > 3) {
     context.strokeStyle = colors.outline;
-    context.strokeRect(from + 0.5, 0.5, runWidth - 1, RIBBON_HEIGHT - 1);
+    context.strokeRect(from + 0.5, 0.5, runWidth - 1, SLOT_RIBBON_HEIGHT_PX - 1);
   }
   const [first, last] = run.range;
   drawLabel(ribbon, first === last ? `${first}` : `${first}–${last}`, from, runWidth);
@@ -96,7 +96,7 @@ function fillRun(
 ): void {
   context.globalAlpha = colors.outline ? 0.1 : 0.34;
   context.fillStyle = colors.shardColor(shardIndex);
-  context.fillRect(from, 0, runWidth, RIBBON_HEIGHT);
+  context.fillRect(from, 0, runWidth, SLOT_RIBBON_HEIGHT_PX);
   context.globalAlpha = 1;
 }
 
@@ -112,22 +112,22 @@ function drawHatchedRun(ribbon: RibbonCanvas, run: SlotRun): void {
   const isMoving = isPlanned || run.state === 'migrating' || run.state === 'importing';
   context.save();
   context.beginPath();
-  context.rect(from, 0, runWidth, RIBBON_HEIGHT);
+  context.rect(from, 0, runWidth, SLOT_RIBBON_HEIGHT_PX);
   context.clip();
   context.fillStyle = colors.background;
-  context.fillRect(from, 0, runWidth, RIBBON_HEIGHT);
+  context.fillRect(from, 0, runWidth, SLOT_RIBBON_HEIGHT_PX);
   if (isMoving) fillRun(ribbon, run, from, runWidth);
   context.strokeStyle =
     run.state === 'unserved' ? colors.error : run.state === 'disputed' ? colors.warning : colors.text;
   context.globalAlpha = 0.45;
   context.beginPath();
-  for (let hatchX = from - RIBBON_HEIGHT; hatchX < from + runWidth; hatchX += 6) {
-    context.moveTo(hatchX, isMoving ? 0 : RIBBON_HEIGHT);
-    context.lineTo(hatchX + RIBBON_HEIGHT, isMoving ? RIBBON_HEIGHT : 0);
+  for (let hatchX = from - SLOT_RIBBON_HEIGHT_PX; hatchX < from + runWidth; hatchX += 6) {
+    context.moveTo(hatchX, isMoving ? 0 : SLOT_RIBBON_HEIGHT_PX);
+    context.lineTo(hatchX + SLOT_RIBBON_HEIGHT_PX, isMoving ? SLOT_RIBBON_HEIGHT_PX : 0);
   }
   context.stroke();
   context.globalAlpha = 1;
-  context.strokeRect(from + 0.5, 0.5, Math.max(runWidth - 1, 1), RIBBON_HEIGHT - 1);
+  context.strokeRect(from + 0.5, 0.5, Math.max(runWidth - 1, 1), SLOT_RIBBON_HEIGHT_PX - 1);
   context.restore();
   if (!isPlanned) drawLabel(ribbon, slotRunLabel(run), from, runWidth, true);
 }
@@ -144,26 +144,29 @@ function drawLabel(
   if (textWidth + 14 > runWidth) return;
   if (clearsBackground) {
     context.fillStyle = colors.background;
-    context.fillRect(from + 5, 5, textWidth + 6, RIBBON_HEIGHT - 10);
+    context.fillRect(from + 5, 5, textWidth + 6, SLOT_RIBBON_HEIGHT_PX - 10);
   }
   context.fillStyle = colors.text;
   context.fillText(text, from + 8, 17);
 }
 
 /** When zoomed in, marks the visible part of all slots. */
-function drawOverview({ context, width, colors, window }: RibbonCanvas): void {
+function drawOverview({ context, width, colors, visibleSlots: window }: RibbonCanvas): void {
   context.fillStyle = colors.text;
-  const runWidth = Math.max((window.count / SLOT_COUNT) * width, 4);
-  context.fillRect((window.first / SLOT_COUNT) * width, RIBBON_HEIGHT - 2, runWidth, 2);
+  const runWidth = Math.max((window.slotCount / SLOT_COUNT) * width, 4);
+  context.fillRect((window.firstSlot / SLOT_COUNT) * width, SLOT_RIBBON_HEIGHT_PX - 2, runWidth, 2);
 }
 
-function drawCursor({ context, colors, window, width, xOfSlot }: RibbonCanvas, slot: number): void {
-  if (slot < window.first || slot >= window.first + window.count) return;
-  const slotWidth = width / window.count;
+function drawCursor(
+  { context, colors, visibleSlots: window, width, xOfSlot }: RibbonCanvas,
+  slot: number,
+): void {
+  if (slot < window.firstSlot || slot >= window.firstSlot + window.slotCount) return;
+  const slotWidth = width / window.slotCount;
   const markerX = Math.min(Math.max(xOfSlot(slot) + slotWidth / 2, 1), width - 1);
   context.strokeStyle = colors.text;
   context.lineWidth = 2;
-  if (slotWidth > 6) context.strokeRect(xOfSlot(slot) + 1, 1, slotWidth - 2, RIBBON_HEIGHT - 2);
+  if (slotWidth > 6) context.strokeRect(xOfSlot(slot) + 1, 1, slotWidth - 2, SLOT_RIBBON_HEIGHT_PX - 2);
   context.fillStyle = colors.text;
   context.beginPath();
   context.moveTo(markerX, 7);

@@ -2,7 +2,10 @@ import { t } from '../l10n';
 import type { SlotRun } from './owners';
 
 /** The state of slots in words. */
-export function slotRunStateLabel({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>): string {
+export function slotRunStateLabel({
+  state,
+  moveTargetName: to = '?',
+}: Pick<SlotRun, 'state' | 'moveTargetName'>): string {
   switch (state) {
     case 'served':
       return t('served');
@@ -19,7 +22,7 @@ export function slotRunStateLabel({ state, to = '?' }: Pick<SlotRun, 'state' | '
 }
 
 /** The text on the ribbon itself. Symbols mark unusual states, so that they do not depend on color alone. */
-export function slotRunLabel({ state, owner, to }: SlotRun): string {
+export function slotRunLabel({ state, owner, moveTargetName: to }: SlotRun): string {
   if (state === 'unassigned') return t('unassigned');
   if (state === 'unserved') return `✖ ${t('not served')}`;
   if (state === 'disputed') return `▲ ${t('disputed')}`;

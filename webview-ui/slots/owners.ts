@@ -1,5 +1,5 @@
-import { slotsReportedByPeer } from '../../src/core/model/cluster-facts';
-import { awaitsManualWiring, hidesFindings } from '../../src/core/model/manual-mode';
+import { slotsAccordingToPeers } from '../../src/core/model/cluster-facts';
+import { awaitsManualSetup, hidesFindings } from '../../src/core/model/manual-mode';
 import type { SlotRange } from '../../src/core/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
@@ -18,13 +18,13 @@ export interface SlotRun {
   readonly shardIndex: number;
   readonly state: SlotRunState;
   /** The name of the node to which the slots are moving, if they are. */
-  readonly to: string | undefined;
+  readonly moveTargetName: string | undefined;
 }
 
 /** Where an open slot is moving. `importing` means that only the target reports the move, not the owner. */
 interface OpenSlotMove {
   readonly state: 'migrating' | 'importing';
-  readonly to: string;
+  readonly targetName: string;
 }
 
 let cache: { readonly inputs: readonly unknown[]; readonly runs: readonly SlotRun[] } | undefined;
@@ -34,14 +34,14 @@ export function slotRunsOf({
   snapshot,
   structure,
   health,
-  isInTransition,
+  isSlotOwnershipInTransition: isInTransition,
 }: RenderContext): readonly SlotRun[] {
-  const ownerlessState = (awaitsManualWiring(snapshot) ? health.level === 'pending' : isInTransition)
+  const ownerlessState = (awaitsManualSetup(snapshot) ? health.level === 'pending' : isInTransition)
     ? 'unassigned'
     : 'unserved';
   // An unchanged view of the cluster stays the same object (state.ts), so comparing identities is enough.
-  const inputs = snapshot.nodes.flatMap(({ id, name, answer }) =>
-    answer.kind === 'data' ? [id, name, answer.replication.role, answer.cluster] : [id],
+  const inputs = snapshot.nodes.flatMap(({ id, name, pollResult }) =>
+    pollResult.kind === 'data' ? [id, name, pollResult.replication.role, pollResult.cluster] : [id],
   );
   inputs.push(ownerlessState, `${isInTransition} ${hidesFindings(snapshot)}`);
   const previousInputs = cache?.inputs;
@@ -70,10 +70,10 @@ function computeSlotRuns(
   ownerlessState: SlotRunState,
   isInTransition: boolean,
 ): SlotRun[] {
-  const { owner: reportedOwners, disputed } = slotOwners(snapshot);
+  const { ownerIdBySlot: reportedOwners, disputedSlots: disputed } = slotOwners(snapshot);
   const ownerBySlot = [...reportedOwners];
   for (const node of snapshot.nodes) {
-    for (const [from, to] of slotsReportedByPeer(node, snapshot) ?? [])
+    for (const [from, to] of slotsAccordingToPeers(node, snapshot) ?? [])
       ownerBySlot.fill(node.id, from, to + 1);
   }
   const isDisputedBySlot = new Uint8Array(SLOT_COUNT);
@@ -103,7 +103,7 @@ function computeSlotRuns(
       shardIndex,
       // A problem with the slots takes precedence over their being moved.
       state: state === 'served' ? (move?.state ?? state) : state,
-      to: move?.to,
+      moveTargetName: move?.targetName,
     });
     runStart = slot;
   }
@@ -111,22 +111,22 @@ function computeSlotRuns(
 }
 
 const isSameMove = (a: OpenSlotMove | undefined, b: OpenSlotMove | undefined) =>
-  a?.state === b?.state && a?.to === b?.to;
+  a?.state === b?.state && a?.targetName === b?.targetName;
 
 /** Open slots by number. Source and target both report a move; the source's report takes precedence. */
 function openSlotMoves({ nodes }: TopologySnapshot): ReadonlyMap<number, OpenSlotMove> {
   const nodeNamesByClusterId = new Map<string, string>();
   const openSlots: (OpenSlot & { readonly name: string })[] = [];
-  for (const { name, answer } of nodes) {
-    if (answer.kind !== 'data' || !answer.cluster) continue;
-    nodeNamesByClusterId.set(answer.cluster.myId, name);
-    openSlots.push(...answer.cluster.open.map((slot) => ({ ...slot, name })));
+  for (const { name, pollResult } of nodes) {
+    if (pollResult.kind !== 'data' || !pollResult.cluster) continue;
+    nodeNamesByClusterId.set(pollResult.cluster.myId, name);
+    openSlots.push(...pollResult.cluster.open.map((slot) => ({ ...slot, name })));
   }
   const moves = new Map<number, OpenSlotMove>();
   for (const { slot, kind, peerId, name } of openSlots) {
     if (kind === 'migrating')
-      moves.set(slot, { state: kind, to: nodeNamesByClusterId.get(peerId) ?? peerId.slice(0, 8) });
-    else if (!moves.has(slot)) moves.set(slot, { state: kind, to: name });
+      moves.set(slot, { state: kind, targetName: nodeNamesByClusterId.get(peerId) ?? peerId.slice(0, 8) });
+    else if (!moves.has(slot)) moves.set(slot, { state: kind, targetName: name });
   }
   return moves;
 }

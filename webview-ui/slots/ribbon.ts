@@ -14,7 +14,7 @@ import { formatMetricValue, fullBarValueOf } from './heat/metric';
 import { describeSlotOwner, findSlotRunAt, slotLabel } from './labels';
 import type { SlotRun } from './owners';
 import { onRibbonKey, onRibbonWheel } from './ribbon-input';
-import { ribbonView } from './view';
+import { slotRibbonViewState } from './view';
 
 /**
  * The ribbon of all slots: owners by position and name, unusual states hatched. For the keyboard and screen readers it
@@ -28,11 +28,11 @@ export function slotRibbon(
   metricView: SlotHeatmapView['metricView'],
   { snapshot, pageActions: { redraw } }: RenderContext,
 ): VNode {
-  const cursor = ribbonView.cursorSlot ?? ribbonView.visibleSlots.first;
+  const cursor = slotRibbonViewState.cursorSlot ?? slotRibbonViewState.visibleSlots.firstSlot;
   const onCursorMoved = () => {
-    if (ribbonView.cursorSlot !== undefined)
+    if (slotRibbonViewState.cursorSlot !== undefined)
       announceSlot(
-        `${describeSlotOwner(runs, ribbonView.cursorSlot)}${heatSuffixAt(metricView, ribbonView.cursorSlot)}`,
+        `${describeSlotOwner(runs, slotRibbonViewState.cursorSlot)}${heatSuffixAt(metricView, slotRibbonViewState.cursorSlot)}`,
         redraw,
       );
     redraw();
@@ -50,7 +50,7 @@ export function slotRibbon(
       'aria-valuemax': SLOT_COUNT - 1,
       'aria-valuenow': cursor,
       'aria-valuetext': t('slot {0}', cursor),
-      after: (frame) => void observedWidthOf(frame),
+      afterRender: (frame) => void observedWidthOf(frame),
       on: {
         keydown: (event: KeyboardEvent) => {
           if (event.ctrlKey || event.metaKey || event.altKey || !onRibbonKey(event, runs)) return;
@@ -69,7 +69,7 @@ export function slotRibbon(
         },
         pointerup: (event: PointerEvent) => onRibbonRelease(event) && onCursorMoved(),
         pointerleave: (event: PointerEvent) => {
-          ribbonView.hoveredSlot = undefined;
+          slotRibbonViewState.hoveredSlot = undefined;
           updateReadout(event.currentTarget as Element, describePointedSlot(runs, metricView, snapshot));
         },
       },
@@ -89,12 +89,13 @@ export function slotRibbon(
         key: 'heat',
         class: 'heat-bars',
         'aria-hidden': 'true',
-        after: (canvas) => drawSlotMetricBars(canvas as HTMLCanvasElement, metricView.metricValues, runs),
+        afterRender: (canvas) =>
+          drawSlotMetricBars(canvas as HTMLCanvasElement, metricView.metricValues, runs),
       }),
     el('canvas', {
       key: 'owners',
       'aria-hidden': 'true',
-      after: (canvas) => drawSlotRibbon(canvas as HTMLCanvasElement, runs, plannedSlots),
+      afterRender: (canvas) => drawSlotRibbon(canvas as HTMLCanvasElement, runs, plannedSlots),
     }),
   );
 }
@@ -105,7 +106,7 @@ export function describePointedSlot(
   metricView: SlotHeatmapView['metricView'],
   topology: RenderContext['snapshot'],
 ): string {
-  const slot = ribbonView.hoveredSlot ?? ribbonView.cursorSlot;
+  const slot = slotRibbonViewState.hoveredSlot ?? slotRibbonViewState.cursorSlot;
   if (slot === undefined && metricView?.stats.kind === 'refused')
     return t('Slot statistics could not be read: {0}', metricView.stats.why);
   if (slot === undefined) return t('Hover over a slot, or press an arrow key');

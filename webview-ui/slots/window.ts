@@ -2,33 +2,44 @@ import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 
 /** The visible range of slots. */
 export interface SlotWindow {
-  readonly first: number;
-  readonly count: number;
+  readonly firstSlot: number;
+  readonly slotCount: number;
 }
 
-export const FULL_SLOT_WINDOW: SlotWindow = { first: 0, count: SLOT_COUNT };
+export const FULL_SLOT_WINDOW: SlotWindow = { firstSlot: 0, slotCount: SLOT_COUNT };
 const MIN_SLOTS = 32;
 
 const clamp = (n: number, min: number, max: number) => Math.min(Math.max(n, min), max);
 
 function clampWindow(first: number, count: number): SlotWindow {
   const slotCount = clamp(Math.round(count), MIN_SLOTS, SLOT_COUNT);
-  return { first: clamp(Math.round(first), 0, SLOT_COUNT - slotCount), count: slotCount };
+  return { firstSlot: clamp(Math.round(first), 0, SLOT_COUNT - slotCount), slotCount };
 }
 
 /** Zooms in (factor below 1) or out while keeping one slot in place. */
-export function zoomSlotWindow({ first, count }: SlotWindow, factor: number, anchorSlot: number): SlotWindow {
+export function zoomSlotWindow(
+  { firstSlot: first, slotCount: count }: SlotWindow,
+  factor: number,
+  anchorSlot: number,
+): SlotWindow {
   const slotCount = clamp(count * factor, MIN_SLOTS, SLOT_COUNT);
   return clampWindow(anchorSlot - ((anchorSlot - first) * slotCount) / count, slotCount);
 }
 
-export const panSlotWindow = ({ first, count }: SlotWindow, slots: number): SlotWindow =>
-  clampWindow(first + slots, count);
+export const panSlotWindow = (
+  { firstSlot: first, slotCount: count }: SlotWindow,
+  slots: number,
+): SlotWindow => clampWindow(first + slots, count);
 
 /** Pans just far enough to make a slot visible. */
-export function scrollSlotWindowTo({ first, count }: SlotWindow, slot: number): SlotWindow {
+export function scrollSlotWindowTo(
+  { firstSlot: first, slotCount: count }: SlotWindow,
+  slot: number,
+): SlotWindow {
   if (slot < first) return clampWindow(slot, count);
-  return slot >= first + count ? clampWindow(slot - count + 1, count) : { first, count };
+  return slot >= first + count
+    ? clampWindow(slot - count + 1, count)
+    : { firstSlot: first, slotCount: count };
 }
 
 /** Centers on a range, including some of its neighbors. */

@@ -19,7 +19,7 @@ export function sortActivityNewestFirst(entries: ActivityEntries): ActivityEntri
 
 export function applyActivityChange(
   entries: ActivityEntries,
-  { changed, removed }: ActivityLogChange,
+  { changedEntries: changed, removedIds: removed }: ActivityLogChange,
 ): ActivityEntries {
   const staleIds = new Set([...changed.map((e) => e.id), ...removed]);
   return sortActivityNewestFirst([...changed, ...entries.filter((e) => !staleIds.has(e.id))]);
@@ -37,9 +37,9 @@ export function findRecentFailover(entries: ActivityEntries, now: number): Activ
 /** Whether a change reports that an operation, started anywhere, has gone well and is the latest. */
 export const reportsSuccessfulOperation = (
   entries: ActivityEntries,
-  { changed }: ActivityLogChange,
+  { changedEntries: changed }: ActivityLogChange,
 ): boolean => {
-  const latest = applyActivityChange(entries, { changed, removed: [] }).find(
+  const latest = applyActivityChange(entries, { changedEntries: changed, removedIds: [] }).find(
     ({ kind }) => kind === 'operation',
   );
   if (!latest || !changed.includes(latest) || latest.severity === 'error' || latest.severity === 'warning')

@@ -8,12 +8,12 @@ import {
 /** How many heartbeats of a call (`working` messages) may be missed in a row before the page says so. */
 const MAX_MISSED_HEARTBEATS = 3;
 
-export type SilenceListener = (isSilent: boolean) => void;
+export type UnresponsiveListener = (isUnresponsive: boolean) => void;
 
 interface PendingCall {
   readonly resolve: (result: PageCallResult) => void;
   readonly timer: ReturnType<typeof setInterval>;
-  readonly onSilence: SilenceListener | undefined;
+  readonly onUnresponsive: UnresponsiveListener | undefined;
   missedHeartbeats: number;
 }
 
@@ -24,12 +24,12 @@ export class ExtensionCalls {
 
   constructor(private readonly post: (message: MessageToExtension) => void) {}
 
-  request(call: PageCall, onSilence?: SilenceListener): Promise<PageCallResult> {
+  request(call: PageCall, onUnresponsive?: UnresponsiveListener): Promise<PageCallResult> {
     const id = ++this.lastId;
     return new Promise((resolve) => {
       // Counts missed heartbeats instead of measuring time: after an hour of sleep, the machine has missed only one.
       const timer = setInterval(() => this.countMissedHeartbeat(id), CALL_HEARTBEAT_INTERVAL_MS);
-      this.pendingCalls.set(id, { resolve, timer, onSilence, missedHeartbeats: 0 });
+      this.pendingCalls.set(id, { resolve, timer, onUnresponsive, missedHeartbeats: 0 });
       this.post({ kind: 'call', id, call });
     });
   }
@@ -38,7 +38,7 @@ export class ExtensionCalls {
   onHeartbeat(id: number): void {
     const pendingCall = this.pendingCalls.get(id);
     if (!pendingCall) return;
-    if (pendingCall.missedHeartbeats >= MAX_MISSED_HEARTBEATS) pendingCall.onSilence?.(false);
+    if (pendingCall.missedHeartbeats >= MAX_MISSED_HEARTBEATS) pendingCall.onUnresponsive?.(false);
     pendingCall.missedHeartbeats = 0;
   }
 
@@ -54,6 +54,6 @@ export class ExtensionCalls {
   private countMissedHeartbeat(id: number): void {
     const pendingCall = this.pendingCalls.get(id);
     if (pendingCall && ++pendingCall.missedHeartbeats === MAX_MISSED_HEARTBEATS)
-      pendingCall.onSilence?.(true);
+      pendingCall.onUnresponsive?.(true);
   }
 }

@@ -59,11 +59,11 @@ export class NodeMetricsHistory {
     }
   }
 
-  of(nodeId: string, name: HistorySeriesName): TimeSeriesBuffer | undefined {
+  seriesOf(nodeId: string, name: HistorySeriesName): TimeSeriesBuffer | undefined {
     return this.#seriesByNodeId.get(nodeId)?.[name];
   }
 
-  commands(nodeId: string): TimeSeriesBuffer | undefined {
+  masterCommandRatesOf(nodeId: string): TimeSeriesBuffer | undefined {
     return this.#masterCommandRatesByNodeId.get(nodeId);
   }
 }

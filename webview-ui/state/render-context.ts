@@ -12,11 +12,11 @@ import {
   toDisplaySnapshot,
 } from '../../src/core/model/health/shown-state';
 import { nodeHealthWithFindings } from '../../src/core/model/health/topology-health';
-import { awaitsManualWiring, hidesFindings } from '../../src/core/model/manual-mode';
+import { awaitsManualSetup, hidesFindings } from '../../src/core/model/manual-mode';
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { NextStartSummary } from '../../src/core/model/observed/next-start';
-import type { ProgramsReport } from '../../src/core/model/observed/program-impact';
+import type { ClientImpactReport } from '../../src/core/model/observed/program-impact';
 import type { FailoverCondition } from '../../src/core/model/rules/examination';
 import type { Finding } from '../../src/core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
@@ -61,46 +61,46 @@ export interface RenderContext {
   /** The operation that is shown in place of the health. */
   readonly operationTitle?: Text | undefined;
   /** Whether the health leaves out symptoms that an operation explains. */
-  readonly isExplainedByOperations: boolean;
+  readonly areSymptomsExpected: boolean;
   /** Whether an operation or a slow node explains the slots that have no owner, or several. */
-  readonly isInTransition: boolean;
+  readonly isSlotOwnershipInTransition: boolean;
   /** Whether a shard lacks its master, and no operation is the reason. */
-  readonly isBroken: (shard: Shard) => boolean;
+  readonly isShardBroken: (shard: Shard) => boolean;
   readonly healthOf: (node: NodeSnapshot) => Health;
   /** What clients currently cannot do; undefined if they are not affected. */
-  readonly outage: Outage | undefined;
+  readonly currentOutage: Outage | undefined;
   /** The outages of the last five minutes. */
-  readonly outages: readonly OutagePeriod[];
+  readonly recentOutages: readonly OutagePeriod[];
   readonly engineName: string;
   /** Whether the servers use TLS. */
-  readonly tls: boolean;
+  readonly usesTls: boolean;
   readonly snapshotTime: number;
   /** Why the engine is not responding, which means that all of this is stale; undefined while it responds. */
   readonly engineProblem: Text | undefined;
-  readonly history: NodeMetricsHistory;
-  readonly events: ActivityEntries;
-  readonly migration: MigrationStatus;
+  readonly metricsHistory: NodeMetricsHistory;
+  readonly activityEntries: ActivityEntries;
+  readonly migrationStatus: MigrationStatus;
   /** Worst first. */
   readonly findings: readonly Finding[];
-  readonly notChecked?: Text | undefined;
-  readonly conditions?: readonly FailoverCondition[];
-  readonly access?: ClientAccess | undefined;
+  readonly uncheckedNote?: Text | undefined;
+  readonly failoverConditions?: readonly FailoverCondition[];
+  readonly clientAccess?: ClientAccess | undefined;
   readonly nextStart?: NextStartSummary | undefined;
-  readonly stepStatus?: ExerciseStepStatus | undefined;
+  readonly exerciseStepStatus?: ExerciseStepStatus | undefined;
   /** The user's programs, including those that a failure has driven away. */
   readonly connectedPrograms: readonly ConnectedProgram[];
   /** The drill that is under way. */
   readonly runningDrill?: RunningDrill | undefined;
   readonly sidePanel: SidePanelView;
-  readonly asTable: boolean;
+  readonly showsNodeTable: boolean;
   /** The drill whose report is shown instead of everything else. */
-  readonly drill: DrillReport | undefined;
+  readonly openDrillReport: DrillReport | undefined;
   /** The report on the user's programs that is shown instead of everything else. */
-  readonly programs: ProgramsReport | undefined;
+  readonly openProgramsReport: ClientImpactReport | undefined;
   /** The node whose details the side panel shows. */
   readonly selectedNode: NodeSnapshot | undefined;
   /** The running or failed action of a node, of the topology or of reports. */
-  readonly runningActionOf: RunningActions['of'];
+  readonly runningActionOf: RunningActions['actionOf'];
   readonly hasConsole: boolean;
   readonly consoleModel: ConsoleModel;
   /** The node that the console sends to; undefined while it is folded away. */
@@ -120,11 +120,11 @@ export interface PageActions {
   /** Chooses the console's node. */
   readonly setConsoleNode: (nodeId: string) => void;
   /** Puts a line into the console without running it. */
-  readonly proposeCommand: (nodeName: string, line: string) => void;
+  readonly prefillConsole: (nodeName: string, line: string) => void;
   readonly openInTerminal: (nodeName: string, line?: string) => void;
-  readonly call: (runCommand: PageCommandCall) => void;
+  readonly runCommand: (runCommand: PageCommandCall) => void;
   /** Sends a question or a migration action and returns the reply. Never rejects: errors are part of the reply. */
-  readonly request: (
+  readonly callExtension: (
     call: PageQueryCall | MigrationCall | CancelDrillCall | DismissLossesCall | ExerciseStepCall,
   ) => Promise<PageCallResult>;
   /** Renders again after a change of state that only the page has, such as a filter or the zoom. */
@@ -141,14 +141,14 @@ const withoutUnconfirmedResults = (pageState: LoadedPageState): LoadedPageState 
   snapshot: {
     ...pageState.snapshot,
     nodes: pageState.snapshot.nodes.map((node) =>
-      node.answer.kind === 'unreachable' ? { ...node, answer: { kind: 'pending' } } : node,
+      node.pollResult.kind === 'unreachable' ? { ...node, pollResult: { kind: 'pending' } } : node,
     ),
   },
   findings: [],
-  conditions: [],
-  access: undefined,
+  failoverConditions: [],
+  clientAccess: undefined,
   connectedPrograms: [],
-  notChecked: undefined,
+  uncheckedNote: undefined,
   nextStart: undefined,
 });
 
@@ -157,8 +157,8 @@ function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
   if (!snapshot.runningOperations) return snapshot;
   const nodes = snapshot.nodes.map(
     (node): NodeSnapshot =>
-      node.answer.kind === 'unreachable' && explainNodeSymptomByOperations(node, snapshot)
-        ? { ...node, answer: { kind: 'pending' } }
+      node.pollResult.kind === 'unreachable' && explainNodeSymptomByOperations(node, snapshot)
+        ? { ...node, pollResult: { kind: 'pending' } }
         : node,
   );
   return { ...snapshot, nodes };
@@ -168,12 +168,12 @@ function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
 function structureOf(snapshot: TopologySnapshot): TopologyStructure {
   const structure = structureToDisplay(snapshot);
   const isStillBeingConnected =
-    snapshot.exercise && (snapshot.state === 'creating' || awaitsManualWiring(snapshot));
+    snapshot.exercise && (snapshot.state === 'creating' || awaitsManualSetup(snapshot));
   if (snapshot.shape !== 'cluster' || !isStillBeingConnected) return structure;
   const shards = structure.shards.flatMap((shard): Shard[] => [
-    { ...shard, replicas: shard.replicas.filter(({ answer }) => answer.kind === 'data') },
+    { ...shard, replicas: shard.replicas.filter(({ pollResult }) => pollResult.kind === 'data') },
     ...shard.replicas
-      .filter(({ answer }) => answer.kind !== 'data')
+      .filter(({ pollResult }) => pollResult.kind !== 'data')
       .map((node) => ({ key: node.id, master: undefined, replicas: [node] })),
   ]);
   return { ...structure, shards: shards.filter((shard) => shardNodesOf(shard).length > 0) };
@@ -188,7 +188,7 @@ export function createRenderContext(
 ): RenderContext {
   const { sidePanel, asTable, drill, isConsoleOpen } = view;
   const pageState = state.engineProblem ? withoutUnconfirmedResults(state) : state;
-  const { events, engineProblem, conditions = [] } = pageState;
+  const { activityEntries: events, engineProblem, failoverConditions: conditions = [] } = pageState;
   const displaySnapshot = toDisplaySnapshot(pageState.snapshot);
   const displayState = displayStateOf(displaySnapshot, pageState.findings);
   const { findings } = displayState;
@@ -218,24 +218,27 @@ export function createRenderContext(
     structure,
     snapshot,
     ...displayState,
-    events: hidesFindings(snapshot) ? activityWithoutCauses(events) : events,
-    conditions: isOutlookTemporary ? [] : conditions,
+    activityEntries: hidesFindings(snapshot) ? activityWithoutCauses(events) : events,
+    failoverConditions: isOutlookTemporary ? [] : conditions,
     // Where a fault leaves the question open, the header says what clients see.
-    access:
-      displayState.health.level === 'ok' || pageState.access?.host.answer !== 'unknown'
-        ? pageState.access
+    clientAccess:
+      displayState.health.level === 'ok' || pageState.clientAccess?.host.canConnect !== 'unknown'
+        ? pageState.clientAccess
         : undefined,
-    isInTransition:
+    isSlotOwnershipInTransition:
       isInOperationTransition(displaySnapshot) ||
       (!isWarningOrError(displayState.health.level) && displaySnapshot !== pageState.snapshot),
-    isBroken: (shard) => !shardMasterOf(shard, snapshot) && !isMissingMasterExpected(shard, displaySnapshot),
+    isShardBroken: (shard) =>
+      !shardMasterOf(shard, snapshot) && !isMissingMasterExpected(shard, displaySnapshot),
     healthOf: (node) => healthById.get(node.id) ?? nodeHealth(node, snapshot),
-    outage,
+    currentOutage: outage,
     // If the selected node was removed, the side panel shows the activity.
     sidePanel: sidePanel.kind === 'node' && !selectedNode ? ACTIVITY_SIDE_PANEL : sidePanel,
-    asTable,
-    drill: drill === undefined ? undefined : events.find((entry) => entry.drill?.at === drill)?.drill,
-    programs: drill === undefined ? undefined : events.find((e) => e.programs?.at === drill)?.programs,
+    showsNodeTable: asTable,
+    openDrillReport:
+      drill === undefined ? undefined : events.find((entry) => entry.drill?.at === drill)?.drill,
+    openProgramsReport:
+      drill === undefined ? undefined : events.find((e) => e.programs?.at === drill)?.programs,
     selectedNode,
     runningActionOf: runningAction,
     pageActions,

@@ -1,18 +1,18 @@
 import type { PageCall, PageCallResult, PageCommandCall } from '../../src/protocol';
-import type { SilenceListener } from './extension-calls';
+import type { UnresponsiveListener } from './extension-calls';
 
 /** The latest action on a node, the topology or a report, while it is running or if it failed. */
 export type RunningAction =
   | {
       readonly kind: 'running';
       readonly action: PageCommandCall['action'];
-      readonly isExtensionSilent?: boolean;
+      readonly isExtensionUnresponsive?: boolean;
     }
   | {
       readonly kind: 'failed';
       readonly action: PageCommandCall['action'];
       readonly message: string;
-      readonly close: () => void;
+      readonly dismiss: () => void;
       readonly remedies: readonly { readonly title: string; readonly run: () => void }[];
     };
 
@@ -38,12 +38,15 @@ export class RunningActions {
   private readonly actionsByOwner = new Map<string, RunningAction>();
 
   constructor(
-    private readonly callHost: (call: PageCall, onSilence?: SilenceListener) => Promise<PageCallResult>,
+    private readonly callHost: (
+      call: PageCall,
+      onUnresponsive?: UnresponsiveListener,
+    ) => Promise<PageCallResult>,
     private readonly onChange: () => void,
   ) {}
 
   /** @param owner a node's id, 'report' for reports, or empty for the topology */
-  of(owner = ''): RunningAction | undefined {
+  actionOf(owner = ''): RunningAction | undefined {
     return this.actionsByOwner.get(owner);
   }
 
@@ -53,9 +56,13 @@ export class RunningActions {
     if (!isOwnerIdle && !LOCK_FREE_ACTIONS.has(call.action)) return;
     if (isOwnerIdle) this.actionsByOwner.set(key, { kind: 'running', action: call.action });
     this.onChange();
-    const result = await this.callHost(call, (isSilent) => {
+    const result = await this.callHost(call, (isUnresponsive) => {
       if (isOwnerIdle)
-        this.actionsByOwner.set(key, { kind: 'running', action: call.action, isExtensionSilent: isSilent });
+        this.actionsByOwner.set(key, {
+          kind: 'running',
+          action: call.action,
+          isExtensionUnresponsive: isUnresponsive,
+        });
       this.onChange();
     });
     if (!result.ok) {
@@ -68,7 +75,13 @@ export class RunningActions {
         if (this.actionsByOwner.get(key) === failedAction) this.actionsByOwner.delete(key);
         this.onChange();
       };
-      const failedAction: RunningAction = { kind: 'failed', action: call.action, message, remedies, close };
+      const failedAction: RunningAction = {
+        kind: 'failed',
+        action: call.action,
+        message,
+        remedies,
+        dismiss: close,
+      };
       this.actionsByOwner.set(key, failedAction);
       setTimeout(close, FAILURE_DISPLAY_DURATION_MS);
     } else {

@@ -29,20 +29,20 @@ export type PageState =
       readonly kind: 'shown';
       readonly snapshot: TopologySnapshot;
       readonly engineName: string;
-      readonly tls: boolean;
+      readonly usesTls: boolean;
       /** Time of the data shown, on the extension's clock. */
       readonly snapshotTime: number;
       readonly engineProblem: Text | undefined;
-      readonly history: NodeMetricsHistory;
-      readonly outages: readonly OutagePeriod[];
-      readonly events: ActivityEntries;
-      readonly migration: MigrationStatus;
+      readonly metricsHistory: NodeMetricsHistory;
+      readonly recentOutages: readonly OutagePeriod[];
+      readonly activityEntries: ActivityEntries;
+      readonly migrationStatus: MigrationStatus;
       readonly findings: readonly Finding[];
-      readonly notChecked?: Text | undefined;
-      readonly conditions?: readonly FailoverCondition[];
-      readonly access?: ClientAccess | undefined;
+      readonly uncheckedNote?: Text | undefined;
+      readonly failoverConditions?: readonly FailoverCondition[];
+      readonly clientAccess?: ClientAccess | undefined;
       readonly nextStart?: NextStartSummary | undefined;
-      readonly stepStatus?: ExerciseStepStatus | undefined;
+      readonly exerciseStepStatus?: ExerciseStepStatus | undefined;
       readonly connectedPrograms: readonly ConnectedProgram[];
       readonly runningDrill?: RunningDrill | undefined;
     }
@@ -62,57 +62,57 @@ export function applyMessageToState(state: PageState, message: MessageToPage): P
         kind: 'shown',
         snapshot: withExerciseManualMode({ ...snapshot, spec: undefined }),
         engineName,
-        tls,
+        usesTls: tls,
         snapshotTime: now,
         // After a request for all data, the extension reports an engine problem again; when it sends everything
         // unasked, it does not.
         engineProblem: state.kind === 'loading' ? state.engineProblem : undefined,
-        history: NodeMetricsHistory.from(history),
-        events: sortActivityNewestFirst(activity),
+        metricsHistory: NodeMetricsHistory.from(history),
+        activityEntries: sortActivityNewestFirst(activity),
         // Sent in separate messages after this one, if there are any.
-        migration: {},
+        migrationStatus: {},
         findings: [],
         connectedPrograms: [],
-        outages: [],
+        recentOutages: [],
       };
     }
     case 'update': {
       if (state.kind !== 'shown') return undefined;
       const snapshot = applyUpdate(state.snapshot, message.update);
-      state.history.append(message.history);
-      state.history.keepOnlyNodes(message.update.order);
+      state.metricsHistory.append(message.history);
+      state.metricsHistory.keepOnlyNodes(message.update.allNodeIds);
       return snapshot && { ...state, snapshot, snapshotTime: message.now };
     }
     case 'activity':
       return state.kind === 'shown'
-        ? { ...state, events: applyActivityChange(state.events, message) }
+        ? { ...state, activityEntries: applyActivityChange(state.activityEntries, message) }
         : state;
     case 'migration': {
-      const { progress, ended } = message;
-      return state.kind === 'shown' ? { ...state, migration: { progress, ended } } : state;
+      const { progress, lastOutcome: ended } = message;
+      return state.kind === 'shown' ? { ...state, migrationStatus: { progress, lastOutcome: ended } } : state;
     }
     case 'findings':
       return state.kind === 'shown' ? { ...state, findings: message.findings } : state;
     case 'conditions':
-      return state.kind === 'shown' ? { ...state, conditions: message.conditions } : state;
+      return state.kind === 'shown' ? { ...state, failoverConditions: message.conditions } : state;
     case 'access':
-      return state.kind === 'shown' ? { ...state, access: message.access } : state;
+      return state.kind === 'shown' ? { ...state, clientAccess: message.access } : state;
     case 'nextStart':
       return state.kind === 'shown' ? { ...state, nextStart: message.next } : state;
     case 'step':
-      return state.kind === 'shown' ? { ...state, stepStatus: message.status } : state;
+      return state.kind === 'shown' ? { ...state, exerciseStepStatus: message.status } : state;
     case 'notChecked':
-      return state.kind === 'shown' ? { ...state, notChecked: message.what } : state;
+      return state.kind === 'shown' ? { ...state, uncheckedNote: message.what } : state;
     case 'programs':
       return state.kind === 'shown' ? { ...state, connectedPrograms: message.programs } : state;
     case 'drill':
       return state.kind === 'shown' ? { ...state, runningDrill: message.drill } : state;
     case 'outages':
-      return state.kind === 'shown' ? { ...state, outages: message.outages } : state;
+      return state.kind === 'shown' ? { ...state, recentOutages: message.outages } : state;
     case 'gone':
       return { kind: 'gone', name: state.kind === 'shown' ? state.snapshot.name : '' };
     case 'engine':
-      return state.kind === 'gone' ? state : { ...state, engineProblem: message.trouble };
+      return state.kind === 'gone' ? state : { ...state, engineProblem: message.engineError };
     case 'console':
     case 'open':
     case 'selected':
@@ -124,12 +124,12 @@ export function applyMessageToState(state: PageState, message: MessageToPage): P
 
 function applyUpdate(snapshot: TopologySnapshot, update: PageUpdate): TopologySnapshot | undefined {
   const nodes = new Map(snapshot.nodes.map((n) => [n.id, n]));
-  for (const updatedNode of update.nodes) {
+  for (const updatedNode of update.changedNodes) {
     const node = withClusterView(updatedNode, nodes.get(updatedNode.id));
     if (!node) return undefined;
     nodes.set(node.id, node);
   }
-  const orderedNodes = update.order.map((id) => nodes.get(id));
+  const orderedNodes = update.allNodeIds.map((id) => nodes.get(id));
   const knownNodes = orderedNodes.filter((n) => n !== undefined);
   if (knownNodes.length < orderedNodes.length) return undefined;
   return withExerciseManualMode({
@@ -139,7 +139,7 @@ function applyUpdate(snapshot: TopologySnapshot, update: PageUpdate): TopologySn
     state: update.state,
     revision: update.revision,
     nodes: knownNodes,
-    joining: update.joining ?? [],
+    joiningNodes: update.joiningNodes ?? [],
     exercise: update.exercise,
     runningOperations: update.runningOperations,
     partition: update.partition,
@@ -151,13 +151,13 @@ function withClusterView(
   updatedNode: UpdatedNode,
   previous: NodeSnapshot | undefined,
 ): NodeSnapshot | undefined {
-  const { answer } = updatedNode;
-  if (answer.kind !== 'data') return { ...updatedNode, answer };
-  if (answer.cluster === 'same') {
-    if (previous?.answer.kind !== 'data' || !previous.answer.cluster) return undefined;
+  const { pollResult } = updatedNode;
+  if (pollResult.kind !== 'data') return { ...updatedNode, pollResult };
+  if (pollResult.cluster === 'same') {
+    if (previous?.pollResult.kind !== 'data' || !previous.pollResult.cluster) return undefined;
     // Modifies the message, which nothing else uses: copying a hundred nodes every second would be a quarter of the
     // work.
-    Object.assign(answer, { cluster: previous.answer.cluster });
+    Object.assign(pollResult, { cluster: previous.pollResult.cluster });
   }
   return updatedNode as NodeSnapshot;
 }

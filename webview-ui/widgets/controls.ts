@@ -7,7 +7,7 @@ interface ButtonOptions {
   /** `primary`: at most one on the page. `quiet`: shrinks to its icon if space is short. */
   readonly kind?: 'primary' | 'second' | 'quiet' | 'small' | 'small quiet';
   /** When it shrinks to its icon in the bar, if later than the quiet ones. */
-  readonly collapsesToIcon?: 'late' | 'last';
+  readonly iconCollapseOrder?: 'late' | 'last';
   readonly disabled?: boolean;
   readonly title?: string;
   /** Set on a button that shows and hides something. */
@@ -30,7 +30,7 @@ export function textButton(
     title = label,
     menuContext,
     expanded,
-    collapsesToIcon,
+    iconCollapseOrder: collapsesToIcon,
   } = options;
   return el(
     'button',

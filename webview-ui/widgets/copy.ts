@@ -73,7 +73,7 @@ const manualCopyBox = (text: string, close: () => void): VNodeChild =>
         readonly: true,
         rows: 8,
         'aria-label': t('Text to copy'),
-        after: (area) => {
+        afterRender: (area) => {
           if (selectedAreas.has(area)) return;
           selectedAreas.add(area);
           // The element is not in the document yet.

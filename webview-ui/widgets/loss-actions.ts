@@ -20,6 +20,6 @@ export function dataLossActions(
     : (['compareBackup'] as const);
   return actions.map((action) => ({
     label: actionLabel(action),
-    run: () => pageActions.call({ name: 'topology', action, loss }),
+    run: () => pageActions.runCommand({ name: 'topology', action, loss }),
   }));
 }

@@ -16,7 +16,7 @@ export const lintTool: AssistantTool = defineReadOnlyTool(
   ({ path }) => text('Reading {0}', path),
   async (app, { path, files = [], envFiles = [], profiles, ignore = [] }, { operation, translate }) => {
     // The content of any file that a project refers to would reach the assistant, wherever on this machine it is.
-    if (app.isTrusted?.() === false)
+    if (app.isWorkspaceTrusted?.() === false)
       throw new Failure(text('Compose files are read only in a trusted workspace'));
     // An editor's working folder is not the workspace.
     if (!isAbsolute(path)) throw invalidToolInputFailure('“path” must be absolute');
@@ -29,12 +29,14 @@ export const lintTool: AssistantTool = defineReadOnlyTool(
       profiles: profiles?.length ? profiles : undefined,
     };
     const lintRun = planLintFixes(selection, { ignore: ignore.filter(isLintRule), log: app.log });
-    const dataAtRisk = lintRun.projects.flatMap(({ outcome }) =>
-      outcome?.kind === 'planned' ? outcome.atStake() : [],
+    const dataAtRisk = lintRun.projects.flatMap(({ fixOutcome: outcome }) =>
+      outcome?.kind === 'planned' ? outcome.findServersToBackUp() : [],
     );
     // Each patch builds on those before it, so none can be given without the others.
     const isPatchWithheld = await patchNeedsBackup(app, dataAtRisk, operation);
-    const projects = lintRun.projects.map((one) => (isPatchWithheld ? { ...one, outcome: undefined } : one));
+    const projects = lintRun.projects.map((one) =>
+      isPatchWithheld ? { ...one, fixOutcome: undefined } : one,
+    );
     const result = lintToJson({ ...lintRun, projects }, undefined, translate);
     const cliOptions = {
       '--file': selection.files,

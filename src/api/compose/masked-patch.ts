@@ -27,7 +27,7 @@ export async function describeNextStartForAssistant(
   { operation, translate }: Omit<ToolCallContext, 'resolveKeyConflict'>,
 ): Promise<string[]> {
   const args = ['repair', topologyName, '--write'];
-  if (await patchNeedsBackup(app, nextStart.patch?.atStake ?? [], operation))
+  if (await patchNeedsBackup(app, nextStart.patch?.serversToBackUp ?? [], operation))
     return [...nextStartMarkdown({ ...nextStart, patch: undefined }, translate), withheldPatchNote(args), ''];
   const note = nextStart.patch && maskedPatchNote(nextStart.patch.diff, args);
   return [...nextStartMarkdown(nextStart, translate), ...(note ? [note, ''] : [])];

@@ -15,7 +15,7 @@ import { render, type Text, type Translate } from '../../core/model/text';
 import { hostOf, lagBytes, masterOf, observedRole } from '../../core/model/topology';
 import { describeClientAccess } from '../../diagnosis/client-access/client-access';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
-import { findingKind, findingName } from '../../diagnosis/repair-plans/finding-name';
+import { findingKind, findingShortName } from '../../diagnosis/repair-plans/finding-name';
 import type { FailoverOutcome } from '../../topologies/failover/failover-plan';
 import type { ReshardOutcome } from '../../topologies/slots/migration';
 
@@ -43,7 +43,7 @@ export function toPublicTopology(
 
 function toPublicPartition(partition: ObservedPartition) {
   const smallerFirst = partition.sides.toSorted((a, b) => a.nodes.length - b.nodes.length);
-  const sides = smallerFirst.map(({ nodes, masters, down }) => ({
+  const sides = smallerFirst.map(({ nodes, masters, nodesSeenAsDown: down }) => ({
     nodeIds: nodeIdsOf(nodes),
     masterIds: nodeIdsOf(masters),
     downIds: nodeIdsOf(down),
@@ -52,7 +52,7 @@ function toPublicPartition(partition: ObservedPartition) {
 }
 
 function toPublicNode(node: NodeSnapshot, topology: TopologySnapshot) {
-  const { id, name, container, pod, port, answer } = node;
+  const { id, name, container, pod, port, pollResult } = node;
   return {
     id,
     name,
@@ -60,8 +60,10 @@ function toPublicNode(node: NodeSnapshot, topology: TopologySnapshot) {
     masterId: masterOf(node, topology)?.id,
     lagBytes: lagBytes(node, topology),
     slots: observedRole(node) === 'master' ? claimedSlotsOf(node) : [],
-    unreachable: answer.kind === 'unreachable' ? answer.cause : undefined,
-    ...(answer.kind === 'notAsked' && { notAsked: { reason: answer.reason, cause: answer.cause } }),
+    unreachable: pollResult.kind === 'unreachable' ? pollResult.cause : undefined,
+    ...(pollResult.kind === 'notAsked' && {
+      notAsked: { reason: pollResult.reason, cause: pollResult.cause },
+    }),
     // Programs may read this field of every node.
     container: container
       ? { id: container.id, name: container.name, image: container.image, state: container.state }
@@ -83,13 +85,13 @@ function toPublicNode(node: NodeSnapshot, topology: TopologySnapshot) {
 export const toPublicManagedFlag = ({ origin }: TopologySnapshot) => ({ managed: origin === 'created' });
 
 export function toPublicFinding(
-  { id, severity, what, why, remedy, evidence, nodes, causedBy, commands }: Finding,
+  { id, severity, what, why, remedy, evidence, nodes, causedBy, shellCommands: commands }: Finding,
   allNodes: readonly NodeSnapshot[],
   translate?: Translate,
 ) {
   return {
     id,
-    name: findingName({ id, nodes }),
+    name: findingShortName({ id, nodes }),
     kind: findingKind({ id }),
     severity,
     what: render(what, translate),
@@ -98,7 +100,7 @@ export function toPublicFinding(
       remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, allNodes),
       translate,
     ),
-    evidence: evidence.map(({ node, words }) => ({ node, text: words })),
+    evidence: evidence.map(({ node, content: words }) => ({ node, text: words })),
     nodeIds: nodes,
     causedBy,
     commands,
@@ -107,7 +109,7 @@ export function toPublicFinding(
 }
 
 export const toPublicCheckGaps = (gaps: readonly UncheckedInput[], translate?: Translate) =>
-  gaps.map(({ input, reason, nodes, rules }) => ({
+  gaps.map(({ input, reason, nodeIds: nodes, rules }) => ({
     input,
     reason: render(reason, translate),
     nodeIds: nodes,
@@ -115,7 +117,7 @@ export const toPublicCheckGaps = (gaps: readonly UncheckedInput[], translate?: T
   }));
 
 export const toPublicFailoverConditions = (conditions: readonly FailoverCondition[], translate?: Translate) =>
-  conditions.map(({ id, what, outcome, reason, findings }) => ({
+  conditions.map(({ id, description: what, outcome, reason, findingIds: findings }) => ({
     id,
     what: render(what, translate),
     outcome,
@@ -124,10 +126,10 @@ export const toPublicFailoverConditions = (conditions: readonly FailoverConditio
   }));
 
 const toPublicAccessVerdict = (
-  { answer, reason, cure }: ClientAccessVerdict,
+  { canConnect: pollResult, reason, suggestedFix: cure }: ClientAccessVerdict,
   translate: Translate | undefined,
 ) => ({
-  answer,
+  answer: pollResult,
   reason: reason && render(reason, translate),
   cure: cure && {
     ...cure,
@@ -137,14 +139,14 @@ const toPublicAccessVerdict = (
 });
 
 export function toPublicClientAccess(access: ClientAccess, translate?: Translate) {
-  const { machine, host, remote } = access;
+  const { localHostName: machine, host, remote } = access;
   // If this machine can connect but other machines, to which the ports are published, are sent astray, that is reported
   // as the limit of the yes.
   const failsOnlyForRemoteClients =
-    host.answer === 'yes' && !host.reason && remote.answer === 'no' && !remote.isIntended;
+    host.canConnect === 'yes' && !host.reason && remote.canConnect === 'no' && !remote.isIntentionallyClosed;
   const remoteLimitation = failsOnlyForRemoteClients && {
     reason: describeClientAccess(access, 'remote'),
-    cure: remote.cure,
+    suggestedFix: remote.suggestedFix,
   };
   return {
     machine,
@@ -152,7 +154,10 @@ export function toPublicClientAccess(access: ClientAccess, translate?: Translate
     places: Object.fromEntries(
       CLIENT_ORIGINS.map((clientOrigin) => [
         clientOrigin,
-        { ...toPublicAccessVerdict(access[clientOrigin], translate), tried: access[clientOrigin].isTried },
+        {
+          ...toPublicAccessVerdict(access[clientOrigin], translate),
+          tried: access[clientOrigin].wasConnectionTried,
+        },
       ]),
     ),
   };
@@ -177,16 +182,16 @@ export function toPublicReshardResult(
 
 export function toPublicRepairResult(result: RepairOutcome, translate?: Translate) {
   return {
-    resolved: result.resolved,
+    resolved: result.isResolved,
     summary: render(result.summary, translate),
     repaired: result.repaired.map(({ finding }) => render(finding.what, translate)),
-    remaining: result.remaining.map((finding) =>
+    remaining: result.remainingProblems.map((finding) =>
       toPublicFinding(finding, result.examinedTopology.nodes, translate),
     ),
-    unchecked: renderAll(result.unchecked, translate),
-    edits: renderAll([...(result.nextStart?.edits ?? []), ...result.edits], translate),
+    unchecked: renderAll(result.problemsWithoutFinding, translate),
+    edits: renderAll([...(result.nextStartPrediction?.edits ?? []), ...result.manualEdits], translate),
     notes: renderAll(result.remarks, translate),
     changedFiles: result.changedFiles,
-    ...(result.nextStart && { nextStart: nextStartToJson(result.nextStart, translate) }),
+    ...(result.nextStartPrediction && { nextStart: nextStartToJson(result.nextStartPrediction, translate) }),
   };
 }

@@ -44,7 +44,7 @@ export function defineReadOnlyTool<Name extends ToolName>(
 }
 
 interface ToolPlan {
-  readonly question: Confirmation | undefined;
+  readonly confirmation: Confirmation | undefined;
   /** @returns the lines of the result */
   run(call: ToolCallContext): Promise<readonly (Text | string)[]>;
 }
@@ -72,12 +72,12 @@ export function defineToolWithConfirmation<Name extends ToolName>(
       const notes = [...inputNotes];
       if (acceptsLoss(input)) notes.push(text('This operation continues even if it loses data.'));
       const toolPlan = await createPlan(app, input, (topology) =>
-        prepareTopologyForChange(app, topology, { signal: NEVER_ABORTED, step() {} }, (note) =>
+        prepareTopologyForChange(app, topology, { signal: NEVER_ABORTED, reportStep() {} }, (note) =>
           notes.push(note),
         ),
       );
       plans.store(input, toolPlan);
-      const { question } = toolPlan;
+      const { confirmation: question } = toolPlan;
       return question && { ...question, remarks: [...notes, ...question.remarks] };
     },
     async invoke(app, rawInput, { operation, resolveKeyConflict, translate }) {

@@ -43,7 +43,7 @@ export const listTool: AssistantTool = defineReadOnlyTool(
           podTopologies.diagnoseAll(operation.signal),
         )
       : diagnoseAllTopologies(app, operation.signal));
-    const rows = topologies.map(({ engine, topology, health, notes }) => ({
+    const rows = topologies.map(({ engine, topology, health, interruptedDrillNotes: notes }) => ({
       name: topology.name,
       id: topology.id,
       engine,

@@ -25,9 +25,9 @@ export const createTool: AssistantTool = defineToolWithConfirmation(
     const spec = specFromFields(fields, fields.name);
     const proposal = await proposeTopologyCreation(app, spec, undefined, seedDataFromFields(fields));
     return {
-      question: proposal,
+      confirmation: proposal,
       async run({ operation, translate }) {
-        const { engine, nodes } = await queryTopology(app, await proposal.run(operation));
+        const { engineId: engine, nodes } = await queryTopology(app, await proposal.run(operation));
         const addresses = nodes.map(
           ({ name, container }) =>
             `${name} on ${findPublishedAddress(engine, container)?.address ?? 'no port'}`,
@@ -62,7 +62,7 @@ export const removeTool: AssistantTool = defineToolWithConfirmation(
     const topology = await readTopology(app, input.topology);
     const proposal = proposeTopologyRemoval(app, topology);
     return {
-      question: proposal,
+      confirmation: proposal,
       async run({ operation }) {
         await proposal.run(operation);
         return [`${topology.name} was removed, with its containers, volumes and network.`];
@@ -85,14 +85,14 @@ export const applyTool: AssistantTool = defineToolWithConfirmation(
       const newSpec = specForApplyRequest(currentSpecOf(topology), request);
       const cloneProposal = await proposeClone(app, topology, { wantedSpec: newSpec, name: copyTo });
       return {
-        question: cloneProposal,
+        confirmation: cloneProposal,
         async run({ operation }) {
           const { summary, remarks } = await cloneProposal.run(operation);
           return [summary, ...remarks];
         },
       };
     }
-    const planningOperation = { signal: NEVER_ABORTED, step() {}, acceptLoss };
+    const planningOperation = { signal: NEVER_ABORTED, reportStep() {}, acceptLoss };
     const proposal = await proposeApply(app, topology, request, planningOperation).catch((error: unknown) => {
       if (!(error instanceof CannotChangeInPlaceFailure)) throw error;
       throw new Failure(error.what, {
@@ -100,9 +100,9 @@ export const applyTool: AssistantTool = defineToolWithConfirmation(
       });
     });
     return {
-      question: proposal.changes ? proposal : undefined,
+      confirmation: proposal.hasChanges ? proposal : undefined,
       async run({ operation }) {
-        const { summary, remarks, programs } = await proposal.run(operation);
+        const { summary, remarks, programImpacts: programs } = await proposal.run(operation);
         return [summary, ...remarks, ...(programs.length > 0 ? [summarizePrograms(programs)] : [])];
       },
     };

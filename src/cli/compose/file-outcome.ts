@@ -19,7 +19,7 @@ export interface RepairFileOutcome {
   /** The patch, if it has been applied. */
   readonly writtenPatch?: ComposePatch;
   /** Why the patch could not be applied. */
-  readonly failure?: Failure;
+  readonly writeFailure?: Failure;
   /** False if the files were to be changed, and a problem is left in them. */
   readonly areFilesFixed: boolean;
 }
@@ -39,17 +39,20 @@ export async function applyRepairToComposeFiles(
   };
   if (!shouldWrite) return { ...outcomeWithoutWrite, areFilesFixed: true };
   if (!patch)
-    return { ...outcomeWithoutWrite, areFilesFixed: nextStart.isRead && nextStart.problems.length === 0 };
+    return {
+      ...outcomeWithoutWrite,
+      areFilesFixed: nextStart.wereFilesRead && nextStart.problems.length === 0,
+    };
   let backupMessages: Text[];
   try {
     backupMessages = await writeAfterBackups(
       projectEngineAccessOf(app),
-      patch.atStake ?? [],
+      patch.serversToBackUp ?? [],
       operation,
       () => writeComposePatch(patch),
       {
         stopsServers: command.opts<StopServersOptions>().stopServers,
-        check: () => assertPatchInputsUnchanged(patch),
+        checkBeforeStopping: () => assertPatchInputsUnchanged(patch),
       },
     );
   } catch (error) {
@@ -57,24 +60,24 @@ export async function applyRepairToComposeFiles(
     const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;
     if (!(failure instanceof Failure)) throw failure;
     const data = { ...outcomeWithoutWrite.data, writeFailure: formatFailure(failure, translateForCli) };
-    return { ...outcomeWithoutWrite, data, failure, areFilesFixed: false };
+    return { ...outcomeWithoutWrite, data, writeFailure: failure, areFilesFixed: false };
   }
   const data = {
-    nextStart: nextStartToJson({ ...nextStart, ...patch.result }, translateForCli),
-    written: patch.files.map(({ path }) => path),
+    nextStart: nextStartToJson({ ...nextStart, ...patch.nextStartAfterPatch }, translateForCli),
+    written: patch.patchedFiles.map(({ path }) => path),
     ...(backupMessages.length > 0 && { backups: backupMessages.map((one) => render(one, translateForCli)) }),
   };
   return {
     data,
     shouldWrite,
     nextStart,
-    writtenPatch: { ...patch, backups: backupMessages },
-    areFilesFixed: patch.result.problems.length === 0,
+    writtenPatch: { ...patch, backupRemarks: backupMessages },
+    areFilesFixed: patch.nextStartAfterPatch.problems.length === 0,
   };
 }
 
 /** Whether no problem is left, in the files too if they were to be changed. Decides the exit code and the first sign. */
 export const hasRepairSucceeded = (
-  { resolved, needsEdits }: RepairOutcome,
+  { isResolved: resolved, needsManualEdits: needsEdits }: RepairOutcome,
   { areFilesFixed, shouldWrite }: RepairFileOutcome,
 ): boolean => resolved && areFilesFixed && !(shouldWrite && needsEdits);

@@ -7,30 +7,30 @@ import {
   problemJsonKey,
   type UnreadableFileJson,
 } from '../../compose/lint/lint-json';
-import type { LintRunScope } from '../../compose/lint/lint-run';
+import type { LintRunFixScope } from '../../compose/lint/lint-run';
 import { SECRET_MASK } from '../../core/model/mask';
 import { quoteShellArg } from '../../core/model/quoting';
 import { STATUS_SYMBOLS } from '../core/output';
 
 interface LintFormat {
-  problem(formatProblem: LintProblemJson): string[];
-  unreadable(file: UnreadableFileJson): string;
+  formatProblem(formatProblem: LintProblemJson): string[];
+  formatUnreadableFile(file: UnreadableFileJson): string;
   /** Any other line. */
-  plain(line: string): string;
+  formatPlainLine(line: string): string;
 }
 
 /** Names and values may have line breaks, with which a file could pass off its text as ours. */
 const toOneLine = (message: string): string => message.replace(/[\r\n]+/g, ' ');
 
 export const TEXT_LINT_FORMAT: LintFormat = {
-  problem: ({ file, line, column, severity, message, rule, cure, withheld }) =>
+  formatProblem: ({ file, line, column, severity, message, rule, cure, withheld }) =>
     [
       `${file}:${line}:${column}: ${severity}: ${message} [${rule}]`,
       ...cure.concat(withheld ?? []).map((one) => `    ${one}`),
     ].map(toOneLine),
-  unreadable: ({ file, line, column, message }) =>
+  formatUnreadableFile: ({ file, line, column, message }) =>
     toOneLine(`${line === undefined ? file : `${file}:${line}:${column}`}: error: ${message}`),
-  plain: toOneLine,
+  formatPlainLine: toOneLine,
 };
 
 const percentEncode = (value: string, special: RegExp): string => value.replace(special, encodeURIComponent);
@@ -57,22 +57,22 @@ const repositoryPathOf = (file: string): string =>
  * message of an annotation, so the message repeats the position.
  */
 export const GITHUB_LINT_FORMAT: LintFormat = {
-  problem(problem) {
+  formatProblem(problem) {
     const { severity, file, line, column, endColumn, rule } = problem;
     const properties = { file: repositoryPathOf(file), line, col: column, endColumn, title: rule };
-    return [formatAnnotation(severity, properties, TEXT_LINT_FORMAT.problem(problem))];
+    return [formatAnnotation(severity, properties, TEXT_LINT_FORMAT.formatProblem(problem))];
   },
-  unreadable(unreadable) {
+  formatUnreadableFile(unreadable) {
     const { file, line, column } = unreadable;
     return formatAnnotation('error', { file: repositoryPathOf(file), line, col: column }, [
-      TEXT_LINT_FORMAT.unreadable(unreadable),
+      TEXT_LINT_FORMAT.formatUnreadableFile(unreadable),
     ]);
   },
   // GitHub's runner also obeys the old syntax `##[error]`, even in the middle of a line, so we break it up.
-  plain: (line) => TEXT_LINT_FORMAT.plain(line).replaceAll('##[', '## ['),
+  formatPlainLine: (line) => TEXT_LINT_FORMAT.formatPlainLine(line).replaceAll('##[', '## ['),
 };
 
-const FIX_FLAG_BY_SCOPE: Readonly<Record<LintRunScope, string>> = { safe: '--fix-safe', all: '--fix' };
+const FIX_FLAG_BY_SCOPE: Readonly<Record<LintRunFixScope, string>> = { safe: '--fix-safe', all: '--fix' };
 
 const formatCountOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
@@ -82,7 +82,7 @@ const projectNameOf = ({ files }: Pick<LintProjectJson, 'files'>): string => fil
 interface LintCallInfo {
   readonly args: readonly string[];
   readonly wasFixing: boolean;
-  readonly suggestedFixScope: LintRunScope | undefined;
+  readonly suggestedFixScope: LintRunFixScope | undefined;
   readonly maxWarnings: number | undefined;
 }
 
@@ -93,11 +93,11 @@ export function lintReportLines(lint: LintJson, format: LintFormat, call: LintCa
   const printedProblems =
     format === TEXT_LINT_FORMAT ? withoutRepeatedFixLines([...problems.values()]) : [...problems.values()];
   const paragraphs = [
-    ...projects.map(({ fix, ...project }) => (fix ? fixLines(fix, project).map(format.plain) : [])),
-    [...lint.unreadable.map(format.unreadable), ...printedProblems.flatMap(format.problem)],
-    notCheckedLines(lint).map(format.plain),
-    [format.plain([summaryOf(lint), ...nextStepSentences(lint, call)].join(' '))],
-    checkCommandLines(lint).map(format.plain),
+    ...projects.map(({ fix, ...project }) => (fix ? fixLines(fix, project).map(format.formatPlainLine) : [])),
+    [...lint.unreadable.map(format.formatUnreadableFile), ...printedProblems.flatMap(format.formatProblem)],
+    notCheckedLines(lint).map(format.formatPlainLine),
+    [format.formatPlainLine([summaryOf(lint), ...nextStepSentences(lint, call)].join(' '))],
+    checkCommandLines(lint).map(format.formatPlainLine),
   ];
   return paragraphs
     .filter((lines) => lines.length > 0)
@@ -115,7 +115,7 @@ function withoutRepeatedFixLines(problems: readonly LintProblemJson[]): LintProb
 }
 
 /** The notes that accompany a diff, but must not be in it. */
-export function notesForLintDiff(lint: LintJson, scope: LintRunScope): string[] {
+export function notesForLintDiff(lint: LintJson, scope: LintRunFixScope): string[] {
   const fixes = lint.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix : []));
   const problems = lint.projects.flatMap((one) => one.problems);
   const fixedKeys = new Set(fixes.flatMap((fix) => fix.fixed.map(problemJsonKey)));
@@ -127,9 +127,9 @@ export function notesForLintDiff(lint: LintJson, scope: LintRunScope): string[] 
       ? `The patch fixes ${formatCountOf(fixedCount, 'problem')}${furtherFixes}. To apply it, use ${FIX_FLAG_BY_SCOPE[scope]}.`
       : 'There is no patch.';
   return [
-    ...lint.unreadable.map(TEXT_LINT_FORMAT.unreadable),
+    ...lint.unreadable.map(TEXT_LINT_FORMAT.formatUnreadableFile),
     ...lint.projects.flatMap((project) => (project.fix?.failure ? fixLines(project.fix, project) : [])),
-    ...problems.filter(({ withheld }) => withheld).flatMap(TEXT_LINT_FORMAT.problem),
+    ...problems.filter(({ withheld }) => withheld).flatMap(TEXT_LINT_FORMAT.formatProblem),
     ...fixes.flatMap(({ cautions }) => cautions).map((caution) => `${STATUS_SYMBOLS.warning} ${caution}`),
     ...(fixes.some(({ diff }) => diff.includes(SECRET_MASK))
       ? [`This patch cannot be applied as it is, because ${SECRET_MASK} stands for passwords.`]

@@ -22,7 +22,12 @@ import { MAX_TIMER_DELAY_MS } from '../../core/wait';
 import { translateForCli } from '../core/advice';
 import { EXIT_FAILED, EXIT_OK, EXIT_USAGE_ERROR, exitCodeForAbortSignal } from '../core/exit-codes';
 import type { GlobalCliOptions } from '../core/invocation';
-import { ACCEPT_LOSS_OPTION, collectRepeated, exampleHelpText, parseWholeNumber } from '../core/options';
+import {
+  ACCEPT_LOSS_OPTION,
+  collectRepeatedOption,
+  exampleHelpText,
+  parseWholeNumber,
+} from '../core/options';
 import { CliOutput } from '../core/output';
 import { GITHUB_LINT_FORMAT, lintReportLines, notesForLintDiff, TEXT_LINT_FORMAT } from './lint-lines';
 import { createIgnoreRuleOption } from './rule-option';
@@ -44,9 +49,17 @@ export function addCommands(program: Command): void {
     .command('lint')
     .description('find the faults of Redis and Valkey in Compose files; the exit code is 1 for errors')
     .argument('[paths...]', 'Compose files, or folders to search for them (default: this folder)')
-    .option('-f, --file <file>', 'a file of one project, as for Compose; can be repeated', collectRepeated)
-    .option('--env-file <file>', 'read variables from it instead of .env; can be repeated', collectRepeated)
-    .option('--profile <name>', 'enable a profile; can be repeated', collectRepeated)
+    .option(
+      '-f, --file <file>',
+      'a file of one project, as for Compose; can be repeated',
+      collectRepeatedOption,
+    )
+    .option(
+      '--env-file <file>',
+      'read variables from it instead of .env; can be repeated',
+      collectRepeatedOption,
+    )
+    .option('--profile <name>', 'enable a profile; can be repeated', collectRepeatedOption)
     .addOption(createIgnoreRuleOption())
     .option('--max-warnings <count>', 'exit with 1 if there are more warnings than this', parseWholeNumber)
     .addOption(
@@ -71,7 +84,7 @@ export function addCommands(program: Command): void {
         setTimeoutScaleFromEnvironment();
         process.exitCode = await runLint(projectSelectionOf(paths, options), options, out);
       } catch (error) {
-        out.failure(error, undefined);
+        out.printFailure(error, undefined);
         process.exitCode = EXIT_USAGE_ERROR;
       }
     });
@@ -106,7 +119,11 @@ async function runLint(
   let lintRun: LintRun;
   if (signal) {
     const engine = new LazyLintEngine(options, out.log);
-    const operation = { signal, step: (message: Text) => out.step(message), acceptLoss: options.acceptLoss };
+    const operation = {
+      signal,
+      reportStep: (message: Text) => out.step(message),
+      acceptLoss: options.acceptLoss,
+    };
     try {
       lintRun = await writeLintFixes(selection, settings, engine, operation, scope, options.stopServers);
     } finally {
@@ -115,18 +132,18 @@ async function runLint(
     }
   } else
     lintRun = options.diff ? planLintFixes(selection, settings, scope) : lintProjects(selection, settings);
-  const hasFailed = lintRun.projects.some(({ outcome }) => outcome?.kind === 'failed');
+  const hasFailed = lintRun.projects.some(({ fixOutcome: outcome }) => outcome?.kind === 'failed');
   if (!options.fix && !options.diff && !hasFailed) lintRun = withSuggestedFixScope(lintRun);
   const result = lintToJson(lintRun, process.cwd(), translateForCli);
   if (options.diff) {
-    out.result(
+    out.printResult(
       result,
       result.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix.diff : [])),
     );
-    if (!options.json) out.note(notesForLintDiff(result, scope).join('\n'));
+    if (!options.json) out.printNote(notesForLintDiff(result, scope).join('\n'));
   } else {
     const format = options.format === 'github' ? GITHUB_LINT_FORMAT : TEXT_LINT_FORMAT;
-    out.result(
+    out.printResult(
       result,
       lintReportLines(result, format, {
         args: process.argv.slice(2),
@@ -137,7 +154,7 @@ async function runLint(
     );
   }
   if (!signal?.aborted) return exitCodeOf(result, options);
-  if (!options.json) out.note('“lint” was canceled before it had finished.');
+  if (!options.json) out.printNote('“lint” was canceled before it had finished.');
   return exitCodeForAbortSignal(signal);
 }
 

@@ -21,7 +21,7 @@ function problemLines(problem: NextStartProblem): string[] {
       `${renderForCli(problem.what)}${locations && `: ${locations}`} [${problem.rule}]`,
       sign,
     ),
-    ...problem.byHand.flatMap((edit) => wrapIfTerminal(renderForCli(edit), '      ')),
+    ...problem.manualSteps.flatMap((edit) => wrapIfTerminal(renderForCli(edit), '      ')),
   ];
 }
 
@@ -38,7 +38,7 @@ export function describeNextComposeStart(
     [describeUncheckedInNextStart(nextStart), describeNextStartObstacle(nextStart)].flatMap((note) =>
       note ? wrapIfTerminal(renderForCli(note), `${indent}${STATUS_SYMBOLS.off} `) : [],
     );
-  if (!nextStart.isRead) return ['', ...noteLines('')];
+  if (!nextStart.wereFilesRead) return ['', ...noteLines('')];
   const outlook =
     isBrief && nextStart.problems.length > 0 ? (nextStart.neededUpOptions ?? []) : nextStart.outlook;
   return [
@@ -53,7 +53,7 @@ export function describeNextComposeStart(
 /** Describes the next start only if there is a problem, if that is unknown, or if a plain `up` is not enough. */
 export function nextStartWarningLines(nextStart: NextStartPrediction | undefined, isBrief = false): string[] {
   if (!nextStart) return [];
-  const { isRead, problems, notChecked, neededUpOptions = [] } = nextStart;
+  const { wereFilesRead: isRead, problems, notChecked, neededUpOptions = [] } = nextStart;
   if (isRead && problems.length + notChecked.length + neededUpOptions.length === 0) return [];
   return describeNextComposeStart(
     isBrief ? { ...nextStart, outlook: nextStart.neededUpOptions ?? [] } : nextStart,

@@ -7,7 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import type { AddressEntryWithLogins, AddressTlsOptions } from '../../diagnosis/addresses/address-entry';
 import { Diagnostics } from '../../diagnosis/evidence/diagnostics';
 import { AddressMonitor } from '../../diagnosis/watch/address-monitor';
-import { AccessInputNeeded, surveyServersByAddress } from '../../diagnosis/watch/watch-address';
+import { ConnectionInputNeededFailure, surveyServersByAddress } from '../../diagnosis/watch/watch-address';
 import { PASSWORD_OPTIONS_TEXT } from './arguments/password';
 import { exampleArgsOf, parseCommandLineParts } from './arguments/typed-line';
 import { UsageError } from './arguments/usage-error';
@@ -20,7 +20,7 @@ interface ServerUrlOptions extends AddressTlsOptions {
 
 /** For each need: the options that meet it, and the arguments that an example adds. */
 const OPTIONS_BY_NEED: Readonly<
-  Record<AccessInputNeeded['missingInput'], { options: string; exampleArgs: readonly string[] }>
+  Record<ConnectionInputNeededFailure['missingInput'], { options: string; exampleArgs: readonly string[] }>
 > = {
   login: { options: `--user, and ${PASSWORD_OPTIONS_TEXT}`, exampleArgs: ['--ask-password'] },
   authority: { options: '--cacert', exampleArgs: ['--cacert', 'FILE'] },
@@ -32,7 +32,7 @@ const OPTIONS_BY_NEED: Readonly<
 const useOptionAdvice = (option: string): Text => text('Use {0}.', option);
 
 function toMissingAccessFailure(
-  { missingInput, what, why, choices: [master = 'NAME'] }: AccessInputNeeded,
+  { missingInput, what, why, choices: [master = 'NAME'] }: ConnectionInputNeededFailure,
   command: Command,
   url: string,
   hasLogin: boolean,
@@ -49,7 +49,7 @@ function toMissingAccessFailure(
   return new UsageError(what, {
     why,
     choices: next,
-    example: [...exampleArgsOf(command, keptParts), ...exampleArgs],
+    exampleArgs: [...exampleArgsOf(command, keptParts), ...exampleArgs],
   });
 }
 
@@ -57,7 +57,7 @@ function toMissingAccessFailure(
 export async function runOnServersAtUrl(
   url: string,
   invocation: CliInvocation,
-  work: (invocation: CliInvocation, topology: TopologySnapshot) => Promise<unknown>,
+  callback: (invocation: CliInvocation, topology: TopologySnapshot) => Promise<unknown>,
 ): Promise<unknown> {
   const { command, out, operation, login } = invocation;
   if (invocation.options.complete)
@@ -67,30 +67,30 @@ export async function runOnServersAtUrl(
   const diagnostics = new Diagnostics(monitor);
   try {
     const survey = await surveyServersByAddress({ monitor, operation }, access).catch((error: unknown) => {
-      throw error instanceof AccessInputNeeded
+      throw error instanceof ConnectionInputNeededFailure
         ? toMissingAccessFailure(error, command, url, login !== undefined)
         : error;
     });
     monitor.watch(survey);
     const topology = requireTopologyExists(monitor.store.get(survey.id));
-    const notQueriedReasons = topology.nodes.flatMap(({ answer }) =>
-      answer.kind === 'notAsked' ? answer.reason : [],
+    const notQueriedReasons = topology.nodes.flatMap(({ pollResult }) =>
+      pollResult.kind === 'notAsked' ? pollResult.reason : [],
     );
     if (notQueriedReasons.includes('noConsent'))
-      out.note(
+      out.printNote(
         'The password went only to the servers that you named. To send it to those that they announce, add --trust-announced.',
       );
     else if (notQueriedReasons.includes('noLogin') && !login)
-      out.note(
+      out.printNote(
         `Some servers require a password. Give it with ${PASSWORD_OPTIONS_TEXT}, and add --trust-announced.`,
       );
     else if (notQueriedReasons.includes('noLogin') && topology.shape === 'sentinel')
-      out.note('If the sentinels have a password of their own, give it with --sentinel-password-env.');
+      out.printNote('If the sentinels have a password of their own, give it with --sentinel-password-env.');
     if (topology.shape === 'replication' && access.entry.seeds.length === 1)
-      out.note(
+      out.printNote(
         'A master lists only connected replicas. To check the others, name them too: redis://HOST:PORT,HOST:PORT',
       );
-    return await work({ ...invocation, app: { ...invocation.app, diagnostics } }, topology);
+    return await callback({ ...invocation, app: { ...invocation.app, diagnostics } }, topology);
   } finally {
     diagnostics.dispose();
     monitor.dispose();

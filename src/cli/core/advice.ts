@@ -78,7 +78,7 @@ export function failureLines(error: unknown, topologyName: string | undefined): 
       formatFailure(error, translateForCli),
       `To use it: ${commandLineWithTestedImage(process.argv.slice(2), error)}`,
     ];
-  if (error instanceof UsageError) return [formatFailure(error, translateForCli), error.example];
+  if (error instanceof UsageError) return [formatFailure(error, translateForCli), error.exampleLine];
   const quotedTopologyArgs = topologyArgsForSuggestion(topologyName ?? 'NAME');
   return [
     formatFailure(error, translateForCli),

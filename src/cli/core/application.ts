@@ -16,7 +16,7 @@ import {
 } from '../../core/docker/endpoint';
 import { withLogFile } from '../../core/log-file';
 import type { Log } from '../../core/model/log';
-import { createHeadlessApplication, createMonitor } from '../../features';
+import { createEngineMonitor, createHeadlessApplication } from '../../features';
 
 export { version };
 
@@ -44,15 +44,15 @@ export function createApplication(options: CliApplicationOptions, outputLog: Log
     encryptNetwork,
     discoversTopologies = false,
   } = options;
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => findEndpoint(options, log),
     peekEndpoint: () => findEndpoint({ ...options, startsBuiltInEngine: false }, log),
     log,
-    discovery: () => ({ enabled: discoversTopologies, ignore: [] }),
-    containers: () => ({ ...DEFAULT_CONTAINER_SETTINGS, publishOn, encryptNetwork }),
+    discoverySettings: () => ({ enabled: discoversTopologies, ignorePatterns: [] }),
+    containerSettings: () => ({ ...DEFAULT_CONTAINER_SETTINGS, publishOn, encryptNetwork }),
   });
   monitor.store.subscribe(({ kind }) => {
-    const { engine } = monitor.store;
+    const { engineStatus: engine } = monitor.store;
     if (kind === 'engine' && engine.kind === 'connecting' && engine.delayReason)
       options.notify?.(engine.delayReason);
   });

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologyShape } from '../../core/model/spec';
 import type { Text } from '../../core/model/text';
@@ -34,27 +34,27 @@ export function createClientReporter(
   { shape }: TopologySnapshot,
   options: ClientReportOptions,
 ) {
-  let programs: readonly ProgramImpact[] | undefined;
-  const onPrograms = (impacts: readonly ProgramImpact[]) => {
+  let programs: readonly ClientProgramImpact[] | undefined;
+  const onPrograms = (impacts: readonly ClientProgramImpact[]) => {
     programs = impacts;
   };
   return {
     operation: options.watchClients ? { ...operation, onProgramImpacts: onPrograms } : operation,
     print: (data: object, lines: readonly Text[]) =>
-      out.result({ ...data, programs: programs && toPublicProgramResults(programs, shape) }, [
+      out.printResult({ ...data, programs: programs && toPublicProgramResults(programs, shape) }, [
         ...lines.map(renderForCli),
         ...(programs ? programImpactLines(programs, shape) : []),
       ]),
   };
 }
 
-export function programImpactLines(programs: readonly ProgramImpact[], shape: TopologyShape): string[] {
+export function programImpactLines(programs: readonly ClientProgramImpact[], shape: TopologyShape): string[] {
   const verdict = programVerdictLines(summarizePrograms(programs), programs, shape);
   return programs.length === 0 ? verdict : ['', ...programEvidenceLines(programs), ...verdict];
 }
 
 /** A paragraph for each program: a table of sentences would not fit. */
-export function programEvidenceLines(programs: readonly ProgramImpact[]): string[] {
+export function programEvidenceLines(programs: readonly ClientProgramImpact[]): string[] {
   const { head, rows } = programImpactTable(programs);
   const labels = head.slice(1).map(renderForCli);
   const labelWidth = Math.max(0, ...labels.map((label) => label.length));
@@ -70,18 +70,24 @@ export function programEvidenceLines(programs: readonly ProgramImpact[]): string
 /** The end of a report, which is all that a terminal may still show: what happened, and the lines to add. */
 export const programVerdictLines = (
   headline: Text,
-  programs: readonly ProgramImpact[],
+  programs: readonly ClientProgramImpact[],
   shape: TopologyShape,
 ): string[] => [...wrapText(renderForCli(headline)), ...programAdviceParagraphs(programs, shape)];
 
 /** A paragraph for each piece of advice. */
-export const programAdviceParagraphs = (programs: readonly ProgramImpact[], shape: TopologyShape): string[] =>
-  adviceForPrograms(programs, shape).flatMap((advice) => ['', ...adviceWithCode(advice.what, advice)]);
+export const programAdviceParagraphs = (
+  programs: readonly ClientProgramImpact[],
+  shape: TopologyShape,
+): string[] =>
+  adviceForPrograms(programs, shape).flatMap((advice) => ['', ...adviceWithCode(advice.message, advice)]);
 
 /** The causes and fixes alone, as one paragraph. */
-export function briefProgramAdviceLines(programs: readonly ProgramImpact[], shape: TopologyShape): string[] {
+export function briefProgramAdviceLines(
+  programs: readonly ClientProgramImpact[],
+  shape: TopologyShape,
+): string[] {
   const lines = adviceForPrograms(programs, shape).flatMap((advice) =>
-    advice.brief ? adviceWithCode(advice.brief, advice) : [],
+    advice.shortMessage ? adviceWithCode(advice.shortMessage, advice) : [],
   );
   return lines.length > 0 ? ['', ...lines] : [];
 }
@@ -92,10 +98,10 @@ const adviceWithCode = (message: Text, advice: ProgramAdvice): string[] => [
 ];
 
 export const unwrappedProgramAdviceLines = (
-  programs: readonly ProgramImpact[],
+  programs: readonly ClientProgramImpact[],
   shape: TopologyShape,
 ): string[] =>
   adviceForPrograms(programs, shape).flatMap((advice) => [
-    renderForCli(advice.what),
+    renderForCli(advice.message),
     ...adviceCodeLines(advice).map((line) => `    ${line}`),
   ]);

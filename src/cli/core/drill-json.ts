@@ -1,6 +1,6 @@
 import { renderMarkdown } from '../../core/document';
 import type { DrillReport } from '../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import type { TopologyShape } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { drillReportDocument } from '../../drills/drill/drill-reports';
@@ -14,27 +14,27 @@ import {
 import type { DrillResult, ProgramResult } from '../library-types';
 import { renderForCli } from './output';
 
-export const programLabel = (program: ProgramImpact): string =>
+export const programLabel = (program: ClientProgramImpact): string =>
   renderForCli(text('{0}', programDisplayName(program)));
 
 /** The omitted fields only serve a program's label and its advice. */
 const withoutInternalFields = ({
   command: _command,
   builtWith: _builtWith,
-  work: _work,
+  work: _commands,
   clients: _clients,
   isAmbiguous: _isAmbiguous,
   stillRunning: _stillRunning,
   hasExited: _hasExited,
   stuckSubscriptions: _stuck,
-  waited: _waited,
+  waited: _stalledWorkloads,
   behavior: _behavior,
   ...fields
-}: ProgramImpact) => fields;
+}: ClientProgramImpact) => fields;
 
 /** Converts program impacts to JSON results. */
 export const toPublicProgramResults = (
-  programs: readonly ProgramImpact[],
+  programs: readonly ClientProgramImpact[],
   shape: TopologyShape,
 ): ProgramResult[] =>
   programs.map((program) => ({
@@ -45,7 +45,7 @@ export const toPublicProgramResults = (
     lostWrites: program.lostWrites,
     possiblyLostWrites: program.possiblyLostWrites ?? 0,
     hung: program.hung ?? false,
-    advice: adviceForProgram(program, shape, programs).map(({ what, code }) => ({
+    advice: adviceForProgram(program, shape, programs).map(({ message: what, snippets: code }) => ({
       what: renderForCli(what),
       code,
     })),

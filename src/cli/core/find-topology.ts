@@ -30,14 +30,14 @@ import { isReadOnlyTopologyCommand } from './options';
 import { STATUS_SYMBOLS } from './output';
 
 /** For commands that need containers. @throws Failure */
-export function assertNoUrl(topologyArg: string | undefined): void {
+export function assertTopologyArgIsNotUrl(topologyArg: string | undefined): void {
   if (isUrl(topologyArg))
     throw readOnlyFailure(text('Use {0}.', '“status”, “diagnose” or “verify --no-write”'));
 }
 
 /** The name or id that an argument stands for, which may be a topology file. @throws Failure */
 export async function topologyNameFromArg(topologyArg: string | undefined): Promise<string | undefined> {
-  assertNoUrl(topologyArg);
+  assertTopologyArgIsNotUrl(topologyArg);
   if (topologyArg !== undefined && /\.ya?ml$/i.test(topologyArg) && existsSync(topologyArg))
     throw new Failure(text('{0} is a file, not a topology', topologyArg), {
       next: text(
@@ -148,7 +148,7 @@ async function prepareTopology(
   assertActionPossible(topology, actionToPrecheck);
   const stateWarning = findActionWarning(topology, actionToPrecheck);
   if (stateWarning)
-    out.note(
+    out.printNote(
       `${STATUS_SYMBOLS.warning} ${failureLines(stateWarning, topologyArg ?? topology.name).join('\n')}`,
     );
   return topology;
@@ -192,7 +192,9 @@ async function openByTopologyOrNodeName(
     if (!(error instanceof NodeInsteadOfTopologyFailure)) throw error;
     const [{ name, topology }, secondMatch] = error.owningTopologies;
     // Without its network, such a container looks like a topology of its own to a user who wants it reconnected.
-    const isCutOff = topology.nodes.some((node) => node.name === topologyArg && node.container?.cutOffFrom);
+    const isCutOff = topology.nodes.some(
+      (node) => node.name === topologyArg && node.container?.disconnectedFromNetwork,
+    );
     if (!isReadOnlyTopologyCommand(command) && !(command.name() === 'repair' && isCutOff)) throw error;
     if (secondMatch) throw ambiguousNodeError(error, command, 'instead');
     invocation.setTopologyNameForErrorHints(name);
@@ -202,12 +204,12 @@ async function openByTopologyOrNodeName(
 
 /**
  * Like {@link runCliCommand}, for a command about one topology.
- * @param work also gets a name by which the user can refer to the topology
+ * @param callback also gets a name by which the user can refer to the topology
  */
 export function runCliCommandOnTopology(
   command: Command,
   topologyArg: string | undefined,
-  work: (invocation: CliInvocation, topology: TopologySnapshot, name?: string) => Promise<unknown>,
+  callback: (invocation: CliInvocation, topology: TopologySnapshot, name?: string) => Promise<unknown>,
   runOptions: CommandRunOptions = {},
 ): Promise<void> {
   return runCliCommand(
@@ -217,15 +219,15 @@ export function runCliCommandOnTopology(
       const query = commandsTakingUrl.has(command) ? podQueryOf(command) : undefined;
       if (query)
         return withPodTopologies(invocation, query, async (podTopologies) =>
-          work(
+          callback(
             { ...invocation, app: podTopologies.app },
             await podTopologies.selectTopology(topologyArg, invocation.login),
             topologyArg,
           ),
         );
       return isUrl(topologyArg) && commandsTakingUrl.has(command)
-        ? runOnServersAtUrl(topologyArg, invocation, (...args) => work(...args, topologyArg))
-        : work(invocation, ...(await openByTopologyOrNodeName(invocation, topologyArg)));
+        ? runOnServersAtUrl(topologyArg, invocation, (...args) => callback(...args, topologyArg))
+        : callback(invocation, ...(await openByTopologyOrNodeName(invocation, topologyArg)));
     },
     runOptions,
   );
@@ -234,14 +236,14 @@ export function runCliCommandOnTopology(
 /** The action of a command whose only argument is a topology. */
 export const createTopologyCommandAction =
   <Options>(
-    work: (invocation: CliInvocation, topology: TopologySnapshot, options: Options) => Promise<unknown>,
+    callback: (invocation: CliInvocation, topology: TopologySnapshot, options: Options) => Promise<unknown>,
     runOptions?: CommandRunOptions,
   ) =>
   (topologyArg: string | undefined, options: Options, command: Command): Promise<void> =>
     runCliCommandOnTopology(
       command,
       topologyArg,
-      (invocation, topology) => work(invocation, topology, options),
+      (invocation, topology) => callback(invocation, topology, options),
       runOptions,
     );
 
@@ -263,6 +265,6 @@ export function ambiguousNodeError(
   const rest = topologyPosition === 'before' ? parts : parts.toSpliced(parts.findIndex(isOperand), 1);
   return new UsageError(what, {
     choices: next,
-    example: exampleArgsOf(command, [{ value: bestMatch.name }, ...rest]),
+    exampleArgs: exampleArgsOf(command, [{ value: bestMatch.name }, ...rest]),
   });
 }

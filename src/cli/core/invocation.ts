@@ -80,12 +80,12 @@ const FALLBACK_ENGINE_MESSAGE =
 /**
  * Runs a command, prints its failure and sets the exit code.
  * @param topologyArg the topology that the command is about, for advice after a failure
- * @param work returns the exit code; nothing and true mean success
+ * @param callback returns the exit code; nothing and true mean success
  */
 export async function runCliCommand(
   command: Command,
   topologyArg: string | undefined,
-  work: (invocation: CliInvocation) => Promise<unknown>,
+  callback: (invocation: CliInvocation) => Promise<unknown>,
   { discoversTopologies = true, onInterrupt }: CommandRunOptions = {},
 ): Promise<void> {
   const options = command.optsWithGlobals<GlobalCliOptions>();
@@ -93,7 +93,7 @@ export async function runCliCommand(
   try {
     setTimeoutScaleFromEnvironment();
   } catch (error) {
-    out.failure(error, topologyArg);
+    out.printFailure(error, topologyArg);
     process.exitCode = EXIT_USAGE_ERROR;
     return;
   }
@@ -102,8 +102,8 @@ export async function runCliCommand(
     {
       ...options,
       discoversTopologies,
-      onBuiltInEngineFallback: () => out.note(FALLBACK_ENGINE_MESSAGE),
-      notify: (message) => out.note(renderForCli(message)),
+      onBuiltInEngineFallback: () => out.printNote(FALLBACK_ENGINE_MESSAGE),
+      notify: (message) => out.printNote(renderForCli(message)),
     },
     out.log,
   );
@@ -128,7 +128,7 @@ export async function runCliCommand(
   let lastStep: Text | undefined;
   let topologyNameForErrorHints = topologyArg;
   // The log file's warning that it cannot be written must show without --verbose.
-  const logFile = withLogFile({ ...silentLog, warn: (message) => out.note(message) });
+  const logFile = withLogFile({ ...silentLog, warn: (message) => out.printNote(message) });
   logFile.debug(`version ${version}`);
   const step = (message: Text): void => {
     lastStep = message;
@@ -138,8 +138,8 @@ export async function runCliCommand(
   try {
     const login = await raceWithCancellation(readLogin(options), signal);
     if (onInterrupt !== 'wait') out.startHeartbeat();
-    const operation = { signal, step, acceptLoss: options.acceptLoss };
-    const pendingWork = work({
+    const operation = { signal, reportStep: step, acceptLoss: options.acceptLoss };
+    const pendingAction = callback({
       command,
       app,
       out,
@@ -153,14 +153,16 @@ export async function runCliCommand(
         topologyNameForErrorHints = name;
       },
     });
-    const result = await (onInterrupt === 'exit' ? raceWithCancellation(pendingWork, signal) : pendingWork);
+    const result = await (onInterrupt === 'exit'
+      ? raceWithCancellation(pendingAction, signal)
+      : pendingAction);
     process.exitCode = typeof result === 'number' ? result : result === false ? EXIT_FAILED : EXIT_OK;
   } catch (error) {
     process.exitCode = exitCodeForAbortSignal(interruptController.signal);
-    if (!(error instanceof Cancelled)) out.failure(error, topologyNameForErrorHints);
+    if (!(error instanceof Cancelled)) out.printFailure(error, topologyNameForErrorHints);
     else if (timeoutSignal?.aborted) {
       const message = text('“{0}” did not finish in time and was canceled', commandPathOf(command).join(' '));
-      out.failure(
+      out.printFailure(
         new Failure(message, { why: lastStep && renderForCli(lastStep) }),
         topologyNameForErrorHints,
       );

@@ -34,8 +34,8 @@ export function podQueryOf(command: Command): PodQuery | undefined {
 export async function withPodTopologies<T>(
   { app, operation, options }: CliInvocation,
   query: PodQuery,
-  work: (podTopologies: PodTopologies) => Promise<T>,
+  callback: (podTopologies: PodTopologies) => Promise<T>,
 ): Promise<T> {
   if (options.complete) throw new Failure(text('{0} is only for topologies in containers', '--complete'));
-  return PodTopologies.withSurvey(app, query, operation, work);
+  return PodTopologies.withSurvey(app, query, operation, callback);
 }

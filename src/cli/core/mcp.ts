@@ -99,7 +99,7 @@ function createToolServer(app: Application, runningCalls: Set<Promise<CallToolRe
   server.setRequestHandler('tools/call', async ({ params }, { mcpReq: { signal, notify, _meta } }) => {
     const token = _meta?.progressToken;
     let progress = 0;
-    const step: OperationContext['step'] = (message) => {
+    const step: OperationContext['reportStep'] = (message) => {
       if (token === undefined) return;
       const progressParams = { progressToken: token, progress: ++progress, message: renderForCli(message) };
       // The client may have left; the operation goes on all the same.
@@ -107,7 +107,7 @@ function createToolServer(app: Application, runningCalls: Set<Promise<CallToolRe
     };
     const call = callTool(app, ASSISTANT_TOOLS[parseToolName(params.name)], params.arguments ?? {}, {
       signal,
-      step,
+      reportStep: step,
     });
     runningCalls.add(call);
     return call.finally(() => runningCalls.delete(call));
@@ -122,7 +122,7 @@ async function callTool(
   operation: OperationContext,
 ): Promise<CallToolResult> {
   try {
-    if (typeof input.engine === 'string') requireEngineSession(app.sessions, input.engine);
+    if (typeof input.engine === 'string') requireEngineSession(app.engineSessions, input.engine);
     const isPlanConfirmed = confirm === true && tool.hasPendingPlan?.(input);
     // Asking also keeps the plan, so that exactly what was shown is done.
     const confirmation = isPlanConfirmed ? undefined : await tool.confirm?.(app, input);

@@ -2,7 +2,7 @@ import { type Argument, type Command, InvalidArgumentError, Option } from 'comma
 import { parseRegistryPrefix, REGISTRY_PREFIX_ADVICE } from '../../core/docker/images/registry-prefix';
 import { render } from '../../core/model/text';
 
-export const parseDuration = (input: string): number => {
+export const parseDurationMs = (input: string): number => {
   const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(input) ?? [];
   if (number === undefined) throw new InvalidArgumentError('Use a number and a unit, such as 90s or 10m.');
   const ms = Math.round(
@@ -23,7 +23,7 @@ export const parseRegistryPrefixOption = (input: string): string => {
   throw new InvalidArgumentError(render(REGISTRY_PREFIX_ADVICE));
 };
 
-export const collectRepeated = (input: string, previous: readonly string[] = []): readonly string[] => [
+export const collectRepeatedOption = (input: string, previous: readonly string[] = []): readonly string[] => [
   ...previous,
   input,
 ];
@@ -44,9 +44,9 @@ export const commandPathOf = (command: Command): string[] =>
   command.parent ? [...commandPathOf(command.parent), command.name()] : [];
 
 /** A command, and all commands below it. */
-export const withSubcommands = (command: Command): Command[] => [
+export const commandAndDescendants = (command: Command): Command[] => [
   command,
-  ...command.commands.flatMap(withSubcommands),
+  ...command.commands.flatMap(commandAndDescendants),
 ];
 
 const examples = new WeakMap<Command, string>();

@@ -55,12 +55,12 @@ export class CliOutput {
   }
 
   /** Prints a command's result: as JSON if asked for, otherwise as text. */
-  result(data: unknown, lines: string | readonly string[]): void {
+  printResult(data: unknown, lines: string | readonly string[]): void {
     this.#print(this.options.json ? JSON.stringify(data, null, 2) : [lines].flat().join('\n'));
   }
 
   /** Prints one of many results. As JSON, it takes one line. */
-  partialResult(data: unknown, lines: readonly string[]): void {
+  printPartialResult(data: unknown, lines: readonly string[]): void {
     this.#print(this.options.json ? JSON.stringify(data) : lines.join('\n'));
   }
 
@@ -75,25 +75,25 @@ export class CliOutput {
     if (this.#startedPhaseKeys.has(message.key)) return;
     this.#startedPhaseKeys.add(message.key);
     this.#printedInPhase = new Set();
-    if (this.#needsProgressLines) this.note(`${STATUS_SYMBOLS.pending} ${renderForCli(message)}`);
+    if (this.#needsProgressLines) this.printNote(`${STATUS_SYMBOLS.pending} ${renderForCli(message)}`);
   }
 
   /**
    * Where steps are not shown, as in a CI log, prints the latest one every few seconds, if it is new. Quick work stays
    * silent.
    */
-  async showSlowSteps<T>(work: () => Promise<T>): Promise<T> {
-    if (!this.#needsProgressLines) return work();
+  async showSlowSteps<T>(callback: () => Promise<T>): Promise<T> {
+    if (!this.#needsProgressLines) return callback();
     let lastLine = '';
     const timer = setInterval(() => {
       const line = this.#latestStep
         ? `${STATUS_SYMBOLS.pending} ${renderForCli(this.#latestStep)}`
         : lastLine;
-      if (line !== lastLine) this.note(line);
+      if (line !== lastLine) this.printNote(line);
       lastLine = line;
     }, PROGRESS_LINE_INTERVAL_MS);
     try {
-      return await work();
+      return await callback();
     } finally {
       clearInterval(timer);
     }
@@ -113,7 +113,7 @@ export class CliOutput {
       const heartbeat = `Still working after ${Math.round((now - startedAt) / 1000)} s`;
       const line = this.#latestStep ? `${heartbeat}: ${renderForCli(this.#latestStep)}` : heartbeat;
       if (this.#isInteractive && !this.options.verbose) this.#showProgress(line);
-      else this.note(`${STATUS_SYMBOLS.pending} ${line}`);
+      else this.printNote(`${STATUS_SYMBOLS.pending} ${line}`);
     }, 1000).unref();
   }
 
@@ -145,7 +145,7 @@ export class CliOutput {
     this.#hasProgressLine = false;
   }
 
-  note(line: string): void {
+  printNote(line: string): void {
     // Masked first: a secret that is broken over two lines would not be found.
     this.#printNote(wrapStderrIfTerminal(maskArgumentSecrets(line)));
   }
@@ -157,13 +157,13 @@ export class CliOutput {
   }
 
   warn(message: Text): void {
-    this.note(`${STATUS_SYMBOLS.warning} ${renderForCli(message)}`);
+    this.printNote(`${STATUS_SYMBOLS.warning} ${renderForCli(message)}`);
   }
 
   /** @param topologyName the topology that the command is about, for the commands that help */
-  failure(error: unknown, topologyName: string | undefined): void {
-    if (this.options.json) this.result({ error: failureToJson(error) }, '');
-    else this.note(failureLines(error, topologyName).join('\n'));
+  printFailure(error: unknown, topologyName: string | undefined): void {
+    if (this.options.json) this.printResult({ error: failureToJson(error) }, '');
+    else this.printNote(failureLines(error, topologyName).join('\n'));
   }
 
   readonly log: Log = withSecretsMasked({

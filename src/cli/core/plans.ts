@@ -4,7 +4,7 @@ import type { CliInvocation } from './invocation';
 import { renderForCli } from './output';
 import { wrapIfTerminal } from './wrap-lines';
 
-export const confirmationToJson = ({ title, remarks, lines }: Confirmation) => ({
+export const confirmationToJson = ({ title, remarks, stepLines: lines }: Confirmation) => ({
   title: renderForCli(title),
   remarks: remarks.map(renderForCli),
   steps: lines.map(renderForCli).filter((line) => line !== ''),
@@ -32,7 +32,7 @@ export const nothingChangedLine = ({ options }: CliInvocation): string =>
 
 /** Prints what a command would do. */
 export function printDryRunPlans(invocation: CliInvocation, ...confirmations: readonly Confirmation[]): void {
-  invocation.out.result({ dryRun: true, plans: confirmations.map(confirmationToJson) }, [
+  invocation.out.printResult({ dryRun: true, plans: confirmations.map(confirmationToJson) }, [
     ...confirmations.flatMap(confirmationLines),
     nothingChangedLine(invocation),
   ]);

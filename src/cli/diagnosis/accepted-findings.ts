@@ -20,7 +20,7 @@ const ENTRY_FORMAT_HINT = text(
 
 /** Reads a JSON list, which may have comments and trailing commas. @throws Failure with line and column */
 export function parseAcceptedFindings(content: string, file: string): string[] {
-  const { root, problem, withPosition } = parseJsonWithComments(content, file);
+  const { root, syntaxError: problem, withPosition } = parseJsonWithComments(content, file);
   if (problem) throw invalidListFailure(file, text('{0} {1}', problem, ENTRY_FORMAT_HINT));
   if (!root) return [];
   const items = root.children ?? [];

@@ -2,7 +2,7 @@ import { describeRepair } from '../../core/model/rules/repair-text';
 import type { Finding } from '../../core/model/rules/rule';
 import { describeFindingGroup, groupWithSymptoms } from '../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { findingName } from '../../diagnosis/repair-plans/finding-name';
+import { findingShortName } from '../../diagnosis/repair-plans/finding-name';
 import { findingsRepairedByDefault } from '../../diagnosis/repair-plans/repair-rounds';
 import { topologyArgsForSuggestion } from '../core/advice';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
@@ -17,7 +17,7 @@ interface FindingStyle {
   /** The line above. If it names the first cause, its explanation follows without a heading. */
   readonly headline?: string;
   /** Whether the result ends with the `repair` command for all findings. */
-  readonly endsWithRepair?: boolean;
+  readonly endsWithRepairCommand?: boolean;
 }
 
 /**
@@ -27,7 +27,7 @@ interface FindingStyle {
 export function findingParagraphs(
   findings: readonly Finding[],
   topology: TopologySnapshot,
-  { isBrief = false, headline = '', endsWithRepair = false }: FindingStyle = {},
+  { isBrief = false, headline = '', endsWithRepairCommand: endsWithRepair = false }: FindingStyle = {},
 ): string[][] {
   const { nodes } = topology;
   const hasProblem = findings.some(({ severity }) => severity !== 'info');
@@ -39,7 +39,7 @@ export function findingParagraphs(
     ),
   };
   return groupWithSymptoms(findings, nodes).map(({ causes, symptoms }, index) => {
-    const [{ severity, why, commands = [] }] = causes;
+    const [{ severity, why, shellCommands: commands = [] }] = causes;
     const title = renderForCli(describeFindingGroup(causes, nodes));
     const heading = wrapIfTerminal(title, `${severity === 'info' ? '•' : STATUS_SYMBOLS[severity]} `);
     if (isBrief && hasProblem && severity === 'info' && commands.length === 0) return heading;
@@ -55,7 +55,7 @@ export function findingParagraphs(
       ...wrapText(renderForCli(why), '  '),
       ...evidence
         .slice(0, isBrief ? MAX_EVIDENCE_LINES.brief : MAX_EVIDENCE_LINES.verbose)
-        .flatMap(({ node, words }) => wrapIfTerminal(`${node}: ${words}`, '    ')),
+        .flatMap(({ node, content: words }) => wrapIfTerminal(`${node}: ${words}`, '    ')),
     ];
     const hasSameAdviceAsAbove = remedies.has(SAME_ADVICE_LINE) && remedies.size === 1;
     return [
@@ -77,12 +77,12 @@ export const findingLines = (
 
 /** Commands that cure several nodes at once are to be pasted once. */
 const isFirstWithItsCommands = (
-  { commands = [] }: Finding,
+  { shellCommands: commands = [] }: Finding,
   index: number,
   findings: readonly Finding[],
 ): boolean =>
   commands.length === 0 ||
-  index === findings.findIndex((other) => other.commands?.join() === commands.join());
+  index === findings.findIndex((other) => other.shellCommands?.join() === commands.join());
 
 interface RemedyContext {
   readonly topology: TopologySnapshot;
@@ -97,7 +97,7 @@ function describeSharedRepair(
   causes: readonly Finding[],
   { topology, idsCoveredByRepairAll }: RemedyContext,
 ): string[] | undefined {
-  const [action, ...others] = causes.map(({ id, remedy, commands = [] }) =>
+  const [action, ...others] = causes.map(({ id, remedy, shellCommands: commands = [] }) =>
     remedy.kind === 'action' && idsCoveredByRepairAll.has(id) && commands.length === 0
       ? renderForCli(describeRepair(remedy.repair, topology.nodes))
       : undefined,
@@ -115,7 +115,7 @@ function remedyLines(
   namesNode: boolean,
   { topology, printedRemedies, idsCoveredByRepairAll }: RemedyContext,
 ): string {
-  const { remedy, commands = [] } = finding;
+  const { remedy, shellCommands: commands = [] } = finding;
   if (commands.length > 0 && printedRemedies.has(commands.join()))
     return '  The commands above cure this too.';
   printedRemedies.add(commands.join());
@@ -130,7 +130,9 @@ function remedyLines(
   const nodeSuffix = namesNode ? ` (${nodes.find(({ id }) => finding.nodes.includes(id))?.name})` : '';
   const action = `${renderForCli(describeRepair(remedy.repair, nodes)).replace(/\.$/, '')}${nodeSuffix}`;
   const lines = idsCoveredByRepairAll.has(finding.id)
-    ? wrapIfTerminal(`Repair: ${action} [${findingName(finding)}]`, '  ')
-    : [`  ${action}: redis-topology-lab repair ${topologyArgsForSuggestion(name)} ${findingName(finding)}`];
+    ? wrapIfTerminal(`Repair: ${action} [${findingShortName(finding)}]`, '  ')
+    : [
+        `  ${action}: redis-topology-lab repair ${topologyArgsForSuggestion(name)} ${findingShortName(finding)}`,
+      ];
   return [...lines, ...commandLines].join('\n');
 }

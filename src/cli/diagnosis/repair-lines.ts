@@ -19,7 +19,7 @@ import type { HealthLevel, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import {
-  editsForUnreadNodes,
+  editsForUnreadableFiles,
   type FindingRepairPlan,
   previewStepsOf,
   type RepairPreview,
@@ -27,7 +27,7 @@ import {
 } from '../../diagnosis/repair/preview-repairs';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
 import { mergeMessagesByNodes } from '../../diagnosis/repair-plans/merge-by-nodes';
-import { describeFailoverSteps } from '../../topologies/failover/failover-plan';
+import { describeNodeCommandSteps } from '../../topologies/failover/failover-plan';
 import { hasRepairSucceeded, type RepairFileOutcome } from '../compose/file-outcome';
 import { nextStartWarningLines, patchLines } from '../compose/next-start-lines';
 import { failureLines, suggestedCommandLines, translateForCli } from '../core/advice';
@@ -36,7 +36,8 @@ import { wrapIfTerminal } from '../core/wrap-lines';
 import { findingLines } from './finding-lines';
 
 /** The user's arguments, as far as the next command has to repeat them. */
-export interface RepairCallInfo extends Pick<RepairRequest, 'finding' | 'strategy' | 'ignore'> {
+export interface RepairCallInfo
+  extends Pick<RepairRequest, 'findingNameOrId' | 'strategy' | 'ignoredRuleIds'> {
   readonly name: string;
   readonly isBrief: boolean;
   /** Whether long plans are shortened. */
@@ -45,7 +46,7 @@ export interface RepairCallInfo extends Pick<RepairRequest, 'finding' | 'strateg
 
 const MAX_BRIEF_STEPS = 6;
 
-const ignoreArgs = ({ ignore = [] }: RepairCallInfo): string[] =>
+const ignoreArgs = ({ ignoredRuleIds: ignore = [] }: RepairCallInfo): string[] =>
   ignore.length > 0 ? ['--ignore', ignore.join()] : [];
 
 const outcomeLines = (level: HealthLevel, message: string): string[] =>
@@ -77,9 +78,9 @@ const editLines = (edits: readonly Text[]): string[] =>
 /** The findings that a repair has left, or would leave. */
 interface RepairRemainder {
   readonly call: RepairCallInfo;
-  readonly files: RepairFileOutcome;
+  readonly fileOutcome: RepairFileOutcome;
   readonly examinedTopology: TopologySnapshot;
-  readonly remaining: readonly Finding[];
+  readonly remainingFindings: readonly Finding[];
   /** The findings that stay only until the patch takes effect. Their own advice would not help. */
   readonly findingsAwaitingPatch: readonly Finding[];
   /** The other findings that remain. */
@@ -91,8 +92,8 @@ function remainderOf(
   fileOutcome: RepairFileOutcome,
   call: RepairCallInfo,
 ): RepairRemainder {
-  const { remaining, examinedTopology } = repair;
-  const { nextStart, failure } = fileOutcome;
+  const { remainingProblems: remaining, examinedTopology } = repair;
+  const { nextStart, writeFailure: failure } = fileOutcome;
   const causesFixedByPatch = remaining.filter(
     (finding) => nextStart?.patch && !failure && isFindingFixedByPatch(finding, nextStart.problems),
   );
@@ -102,9 +103,9 @@ function remainderOf(
   const unresolved = remaining.filter((finding) => !awaitingPatch.includes(finding));
   return {
     call,
-    files: fileOutcome,
+    fileOutcome,
     examinedTopology,
-    remaining,
+    remainingFindings: remaining,
     findingsAwaitingPatch: awaitingPatch,
     unresolvedFindings: unresolved,
   };
@@ -115,7 +116,7 @@ function remainderOf(
  * @param result of the attempt, which may have changed them; undefined for a plan
  */
 function unrepairedHeadlineLines(
-  { files: fileOutcome, remaining, findingsAwaitingPatch, unresolvedFindings }: RepairRemainder,
+  { fileOutcome, remainingFindings: remaining, findingsAwaitingPatch, unresolvedFindings }: RepairRemainder,
   result?: RepairOutcome,
 ): string[] {
   const attemptSummary = result?.summary;
@@ -141,7 +142,7 @@ function unrepairedHeadlineLines(
         ? 'The running servers need no repair, but their files do.'
         : 'There is nothing to repair.',
     ];
-  if (!nextStart?.patch || fileOutcome.failure)
+  if (!nextStart?.patch || fileOutcome.writeFailure)
     return outcomeLines(
       'error',
       attemptSummary ? renderForCli(attemptSummary) : 'This cannot be repaired automatically:',
@@ -153,16 +154,16 @@ function unrepairedHeadlineLines(
     : wrapIfTerminal(`${offer} Nothing has been changed.`);
 }
 
-function composeFileLines({ files: fileOutcome, call: { isBrief } }: RepairRemainder): string[] {
-  const { nextStart, writtenPatch, failure, shouldWrite } = fileOutcome;
+function composeFileLines({ fileOutcome, call: { isBrief } }: RepairRemainder): string[] {
+  const { nextStart, writtenPatch, writeFailure: failure, shouldWrite } = fileOutcome;
   if (!nextStart) return shouldWrite ? ['No patch was applied: these containers name no Compose file.'] : [];
   if (writtenPatch) {
     // What Compose has not checked is said with the command that applies the patch.
-    const notChecked = writtenPatch.result.notChecked.filter(
+    const notChecked = writtenPatch.nextStartAfterPatch.notChecked.filter(
       ({ key }) => !isBrief || key !== UNCHECKED_WITHOUT_COMPOSE_MESSAGE.key,
     );
     return [
-      ...nextStartWarningLines({ ...nextStart, ...writtenPatch.result, notChecked }, isBrief),
+      ...nextStartWarningLines({ ...nextStart, ...writtenPatch.nextStartAfterPatch, notChecked }, isBrief),
       ...patchLines(writtenPatch),
     ];
   }
@@ -181,7 +182,7 @@ function composeFileLines({ files: fileOutcome, call: { isBrief } }: RepairRemai
 
 function fixedByPatchLines({
   findingsAwaitingPatch,
-  files: { nextStart, writtenPatch },
+  fileOutcome: { nextStart, writtenPatch },
   examinedTopology,
 }: RepairRemainder): string[] {
   if (!writtenPatch)
@@ -194,11 +195,17 @@ function fixedByPatchLines({
 
 /** Ends with the command that makes a patch take effect only if that deletes no data. */
 function patchEffectLines(patch: ComposePatch): string[] {
-  const steps = patch.review?.steps ?? [];
+  const steps = patch.review?.rolloutSteps ?? [];
   const [step, secondStep] = steps;
   const deletesData =
-    patch.backups?.length || (step && step.emptiedServices.length + step.nodesAtRiskOfDataLoss.length > 0);
-  if (!step || secondStep || deletesData || patch.result.problems.some(({ losesData }) => losesData))
+    patch.backupRemarks?.length ||
+    (step && step.emptiedServices.length + step.nodesAtRiskOfDataLoss.length > 0);
+  if (
+    !step ||
+    secondStep ||
+    deletesData ||
+    patch.nextStartAfterPatch.problems.some(({ losesData }) => losesData)
+  )
     return ['', renderForCli(describeStepsAfterPatch(patch))];
   return [
     '',
@@ -227,8 +234,8 @@ function describeLeftoverState(
 
 /** The last lines, if no plan is waiting for --yes. */
 function closingLines(remainder: RepairRemainder): string[] {
-  const { files: fileOutcome, remaining, call } = remainder;
-  const { nextStart, writtenPatch, failure } = fileOutcome;
+  const { fileOutcome, remainingFindings: remaining, call } = remainder;
+  const { nextStart, writtenPatch, writeFailure: failure } = fileOutcome;
   const leftover = describeLeftoverState(remainder, remaining.length > 0);
   if (writtenPatch) return [...leftover.lines, ...patchEffectLines(writtenPatch)];
   if (nextStart?.patch && !failure)
@@ -253,7 +260,7 @@ function findingPlanLines(
   title: Text,
   { examinedTopology, call }: RepairRemainder,
 ): string[] {
-  const steps = describeFailoverSteps(similarPlans.flatMap(({ plan }) => previewStepsOf(plan))).map(
+  const steps = describeNodeCommandSteps(similarPlans.flatMap(({ plan }) => previewStepsOf(plan))).map(
     (line) => `  ${renderForCli(line)}`,
   );
   const hiddenSteps =
@@ -263,7 +270,7 @@ function findingPlanLines(
     '',
     ...remarkLines([title]),
     ...joinedRemarkLines(
-      similarPlans.flatMap(({ plan }) => plan.costs),
+      similarPlans.flatMap(({ plan }) => plan.sideEffects),
       examinedTopology,
     ),
     ...steps,
@@ -273,7 +280,7 @@ function findingPlanLines(
   ];
 }
 
-const losesData = ({ plan }: FindingRepairPlan): boolean => plan.losses !== undefined;
+const losesData = ({ plan }: FindingRepairPlan): boolean => plan.lossesNeedingConsent !== undefined;
 
 function allPlanLines({ plans }: RepairPreview, remainder: RepairRemainder): string[] {
   const { nodes } = remainder.examinedTopology;
@@ -290,12 +297,12 @@ function allPlanLines({ plans }: RepairPreview, remainder: RepairRemainder): str
 
 /** The command that carries out the plans. It accepts a loss only if it would do nothing otherwise. */
 function confirmCommandLines(
-  { plans, nextStart }: RepairPreview,
-  { files: fileOutcome, call }: RepairRemainder,
+  { plans, nextStartPrediction: nextStart }: RepairPreview,
+  { fileOutcome, call }: RepairRemainder,
 ): string[] {
   const needsAcceptLoss = plans.every(losesData);
   const options = [
-    ...(call.finding === undefined ? [] : [quoteShellArg(call.finding)]),
+    ...(call.findingNameOrId === undefined ? [] : [quoteShellArg(call.findingNameOrId)]),
     ...(typeof call.strategy === 'number' ? ['--way', `${call.strategy}`] : []),
     ...(typeof call.strategy === 'string' ? ['--strategy', quoteShellArg(call.strategy)] : []),
     ...ignoreArgs(call),
@@ -311,7 +318,7 @@ function confirmCommandLines(
   const [blankLine = '', ...command] = suggestedCommandLines(lead, 'repair', call.name, ...options);
   const followUpNote =
     'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.';
-  return [blankLine, ...(call.finding === undefined ? wrapIfTerminal(followUpNote) : []), ...command];
+  return [blankLine, ...(call.findingNameOrId === undefined ? wrapIfTerminal(followUpNote) : []), ...command];
 }
 
 /** For a repair that has only been planned. The files may have been patched, if the servers need nothing first. */
@@ -320,7 +327,7 @@ export function repairPreviewLines(
   fileOutcome: RepairFileOutcome,
   call: RepairCallInfo,
 ): string[] {
-  const { plans, remarks, nextStart } = preview;
+  const { plans, remarks, nextStartPrediction: nextStart } = preview;
   const remainder = remainderOf(preview, fileOutcome, call);
   const { unresolvedFindings } = remainder;
   const patchFixLines = fixedByPatchLines(remainder);
@@ -349,7 +356,7 @@ export function repairPreviewLines(
     ...patchFixLines,
     ...allPlanLines(preview, remainder),
     ...remainingLines,
-    ...editLines(editsForUnreadNodes(plans, nextStart)),
+    ...editLines(editsForUnreadableFiles(plans, nextStart)),
     ...(startsNodes ? [] : describeLeftoverState(remainder, true).lines),
     ...(fileOutcome.writtenPatch
       ? ['', renderForCli(describeStepsAfterPatch(fileOutcome.writtenPatch))]
@@ -359,12 +366,12 @@ export function repairPreviewLines(
 }
 
 function repairedHeadlineLines(
-  { files: fileOutcome, call, findingsAwaitingPatch, unresolvedFindings }: RepairRemainder,
+  { fileOutcome, call, findingsAwaitingPatch, unresolvedFindings }: RepairRemainder,
   result: RepairOutcome,
 ): string[] {
-  const { resolved, summary, needsEdits } = result;
+  const { isResolved: resolved, summary, needsManualEdits: needsEdits } = result;
   const { nextStart, writtenPatch } = fileOutcome;
-  const subject = call.finding === undefined ? 'the running servers' : 'this finding';
+  const subject = call.findingNameOrId === undefined ? 'the running servers' : 'this finding';
   const headline = `Repaired ${subject}${writtenPatch ? `, and changed ${patchedFileNames(writtenPatch)}` : ''}`;
   if (!resolved && writtenPatch && findingsAwaitingPatch.length > 0 && unresolvedFindings.length === 0)
     return outcomeLines(
@@ -373,7 +380,7 @@ function repairedHeadlineLines(
     );
   if (!resolved) return outcomeLines('error', `${renderForCli(summary)}.`);
   const caveat = describeNextStartCaveat(
-    writtenPatch && nextStart ? { ...nextStart, ...writtenPatch.result } : nextStart,
+    writtenPatch && nextStart ? { ...nextStart, ...writtenPatch.nextStartAfterPatch } : nextStart,
   );
   if (caveat) return outcomeLines('warning', `${headline}, but ${renderForCli(caveat)}.`);
   return outcomeLines(
@@ -388,7 +395,13 @@ export function repairResultLines(
   fileOutcome: RepairFileOutcome,
   call: RepairCallInfo,
 ): string[] {
-  const { examinedTopology, unchecked, remarks, edits, isPatchRevised } = result;
+  const {
+    examinedTopology,
+    problemsWithoutFinding: unchecked,
+    remarks,
+    manualEdits: edits,
+    isPatchRevised,
+  } = result;
   const repaired = result.repaired.map(({ finding }) => finding);
   const causes = call.isBrief ? withoutSymptoms(repaired) : repaired;
   const remainder = remainderOf(result, fileOutcome, call);

@@ -11,17 +11,17 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { text } from '../../core/model/text';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
-import { describeCheckGaps } from '../../diagnosis/findings/inputs';
+import { describeUncheckedInputs } from '../../diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
 import {
-  editsForUnreadNodes,
+  editsForUnreadableFiles,
   planRepairs,
   previewStepsOf,
   type RepairPreview,
 } from '../../diagnosis/repair/preview-repairs';
 import { type RepairOutcome, repairTopology } from '../../diagnosis/repair/repair';
 import { checksFromDiagnosis } from '../../diagnosis/watch/watch-address';
-import { describeFailoverSteps } from '../../topologies/failover/failover-plan';
+import { describeNodeCommandSteps } from '../../topologies/failover/failover-plan';
 import { applyRepairToComposeFiles, hasRepairSucceeded } from '../compose/file-outcome';
 import { createIgnoreRuleOption } from '../compose/rule-option';
 import { STOP_SERVERS_OPTION } from '../compose/stop-option';
@@ -70,10 +70,10 @@ export function addCommands(program: Command): void {
       runCliCommandOnTopology(command, name, async (invocation, { id }) => {
         const { app, operation } = invocation;
         const request = {
-          finding,
+          findingNameOrId: finding,
           strategy: options.strategy ?? options.way,
           patchesFiles: options.write,
-          ignore: options.ignore,
+          ignoredRuleIds: options.ignore,
         };
         const { dryRun, verbose } = invocation.options;
         const call = { ...request, name, isBrief: !verbose, shortensPlans: !verbose && !dryRun };
@@ -95,8 +95,8 @@ async function runVerify(
   const diagnosis = isReadOnlyTopology
     ? await diagnoseTopology(app, topology.id, operation.signal)
     : undefined;
-  const { checks, conditions = [] } = diagnosis
-    ? { checks: checksFromDiagnosis(diagnosis), conditions: diagnosis.conditions }
+  const { checks, failoverConditions: conditions = [] } = diagnosis
+    ? { checks: checksFromDiagnosis(diagnosis), failoverConditions: diagnosis.failoverConditions }
     : await verifyAndDiagnose(app, topology, writesTestKeys, operation);
   const gaps = diagnosis?.uncheckedInputs ?? [];
   const passed = checks.every(({ outcome }) => outcome === 'passed');
@@ -109,9 +109,9 @@ async function runVerify(
     ...(writesTestKeys
       ? []
       : [`Writes were not checked.${isReadOnlyTopology ? '' : ' To check them, add --write.'}`]),
-    ...[describeCheckGaps(gaps) ?? []].flat().map(renderForCli),
+    ...[describeUncheckedInputs(gaps) ?? []].flat().map(renderForCli),
   ];
-  out.result(
+  out.printResult(
     {
       passed,
       writes: writesTestKeys,
@@ -142,7 +142,7 @@ function warnOfLeftoverState(
   { name }: RepairCallInfo,
 ): void {
   const state = options.json && conditionLeftByRepair(topology);
-  if (state) out.note(`${STATUS_SYMBOLS.warning} ${failureLines(state, name).join('\n')}`);
+  if (state) out.printNote(`${STATUS_SYMBOLS.warning} ${failureLines(state, name).join('\n')}`);
 }
 
 /** @returns false if nothing can be done about a problem, or if the files were to be changed and one is left */
@@ -152,7 +152,7 @@ async function printRepairPreview(
   preview: RepairPreview,
 ): Promise<boolean> {
   const shouldWrite = shouldWriteFiles(invocation);
-  const { plans, remaining, examinedTopology, nextStart } = preview;
+  const { plans, remainingProblems: remaining, examinedTopology, nextStartPrediction: nextStart } = preview;
   const findingToJson = (finding: Finding) =>
     toPublicFinding(finding, examinedTopology.nodes, translateForCli);
   // The servers come first: their repair backs up what the patch would let them overwrite.
@@ -165,15 +165,17 @@ async function printRepairPreview(
   const plansJson = plans.map((findingPlan) => ({
     finding: findingToJson(findingPlan.finding),
     plan: [
-      ...findingPlan.plan.costs.map(renderForCli),
-      ...describeFailoverSteps(previewStepsOf(findingPlan.plan)).map((line) => `  ${renderForCli(line)}`),
+      ...findingPlan.plan.sideEffects.map(renderForCli),
+      ...describeNodeCommandSteps(previewStepsOf(findingPlan.plan)).map((line) => `  ${renderForCli(line)}`),
     ],
     strategies: findingPlan.strategies.map(({ name, label }) => ({ name, label: renderForCli(label) })),
-    edits: [...(nextStart?.edits ?? []), ...editsForUnreadNodes([findingPlan], nextStart)].map(renderForCli),
+    edits: [...(nextStart?.edits ?? []), ...editsForUnreadableFiles([findingPlan], nextStart)].map(
+      renderForCli,
+    ),
     ...files.data,
   }));
   warnOfLeftoverState(invocation, examinedTopology, call);
-  invocation.out.result(
+  invocation.out.printResult(
     plans.length > 0 ? plansJson : { repaired: [], remaining: remaining.map(findingToJson), ...files.data },
     repairPreviewLines(preview, files, call),
   );
@@ -188,9 +190,13 @@ async function printRepairResult(
   call: RepairCallInfo,
   result: RepairOutcome,
 ): Promise<boolean> {
-  const files = await applyRepairToComposeFiles(invocation, result.nextStart, shouldWriteFiles(invocation));
+  const files = await applyRepairToComposeFiles(
+    invocation,
+    result.nextStartPrediction,
+    shouldWriteFiles(invocation),
+  );
   warnOfLeftoverState(invocation, result.examinedTopology, call);
-  invocation.out.result(
+  invocation.out.printResult(
     { ...toPublicRepairResult(result, translateForCli), ...files.data },
     repairResultLines(result, files, call),
   );

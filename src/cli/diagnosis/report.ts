@@ -33,7 +33,7 @@ export function addCommands(program: Command): void {
 
 async function runExplain({ app, out, operation }: CliInvocation, { id }: TopologySnapshot): Promise<void> {
   const report = renderMarkdown(await explainTopology(app, id, operation), renderForCli);
-  out.result({ report }, report.trimEnd());
+  out.printResult({ report }, report.trimEnd());
 }
 
 /** @returns whether all checks passed */
@@ -44,10 +44,13 @@ async function writeReport(
 ): Promise<boolean> {
   const { document, passed } = await verifyAndReportTopology(app, topology, write, operation);
   const report = renderMarkdown(document, renderForCli);
-  if (output === undefined) out.result({ passed, report }, report.trimEnd());
+  if (output === undefined) out.printResult({ passed, report }, report.trimEnd());
   else {
     await writeTextFile(output, report, { flag: 'wx' });
-    out.result({ passed, report, file: output }, `Saved ${output}.${passed ? '' : ' Some checks failed.'}`);
+    out.printResult(
+      { passed, report, file: output },
+      `Saved ${output}.${passed ? '' : ' Some checks failed.'}`,
+    );
   }
   return passed;
 }

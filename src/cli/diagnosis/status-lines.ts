@@ -39,14 +39,14 @@ import { appendSentenceColumn, outputWidth, wrapIfTerminal } from '../core/wrap-
 import { failoverConditionLines, failoverOutlookLines, healthHeadline } from '../topologies/failover-lines';
 import { findingParagraphs } from './finding-lines';
 
-export interface StatusReport extends Pick<Diagnosis, 'topology' | 'health' | 'findings' | 'access'> {
+export interface StatusReport extends Pick<Diagnosis, 'topology' | 'health' | 'findings' | 'clientAccess'> {
   /** The name by which the next command has to refer to the topology. */
   readonly name: string;
-  readonly conditions: readonly FailoverCondition[];
+  readonly failoverConditions: readonly FailoverCondition[];
   /** The losses that have not been dismissed, oldest first. */
   readonly losses?: readonly ActivityEntry[];
   /** Where the user's client is, if they have said so. */
-  readonly client?: ClientOrigin | undefined;
+  readonly clientOrigin?: ClientOrigin | undefined;
   readonly notChecked?: Text | undefined;
   readonly nextStart?: NextStartPrediction | undefined;
   readonly hasLogin?: boolean;
@@ -61,9 +61,9 @@ export function statusLines(status: StatusReport, isBrief: boolean): string[] {
     name,
     health,
     findings,
-    conditions,
-    access,
-    client,
+    failoverConditions: conditions,
+    clientAccess: access,
+    clientOrigin: client,
     notChecked,
     nextStart,
     losses = [],
@@ -86,7 +86,7 @@ export function statusLines(status: StatusReport, isBrief: boolean): string[] {
   const paragraphs = findingParagraphs(
     findings,
     { ...topology, name },
-    { isBrief, headline, endsWithRepair: canRepair(status) },
+    { isBrief, headline, endsWithRepairCommand: canRepair(status) },
   );
   // Only the cause that the headline names has no heading, and so no empty line.
   const causeLines = paragraphs[0]?.[0]?.startsWith(' ') ? (paragraphs.shift() ?? []) : [];
@@ -133,9 +133,13 @@ function lossLines(losses: readonly ActivityEntry[], name: string, isBrief: bool
   ];
 }
 
-function clientAccessLines({ topology, health, access, client }: StatusReport, isBrief: boolean): string[] {
+function clientAccessLines(
+  { topology, health, clientAccess: access, clientOrigin: client }: StatusReport,
+  isBrief: boolean,
+): string[] {
   // Beside a fault, a brief result does not add that client access is unknown.
-  const isAccessUnknown = !access || (access.host.answer === 'unknown' && !findFailingClientLocation(access));
+  const isAccessUnknown =
+    !access || (access.host.canConnect === 'unknown' && !findFailingClientLocation(access));
   if (isAccessUnknown && isBrief && !client && health.level !== 'ok') return [];
   if (access) return accessLines(access);
   return topology.origin === 'kubernetes'
@@ -201,12 +205,12 @@ function clientAccessFixLines(
   isBrief: boolean,
 ): string[] {
   const clientOrigin = chosenOrigin ?? findFailingClientLocation(access) ?? (isBrief ? undefined : 'host');
-  const accessFix = clientOrigin && access[clientOrigin].cure;
+  const accessFix = clientOrigin && access[clientOrigin].suggestedFix;
   if (!accessFix) return [];
   const otherOrigins = CLIENT_ORIGINS.filter((other) => other !== clientOrigin).join(' or ');
   return [
     `${renderForCli(ACCESS_FIX_HEADINGS[clientOrigin])}${chosenOrigin ? '' : ` (if yours is elsewhere, add --client ${otherOrigins})`}:`,
-    ...accessFixSections(accessFix).flatMap(({ what, lines }) => [
+    ...accessFixSections(accessFix).flatMap(({ instruction: what, lines }) => [
       ...wrapIfTerminal(renderForCli(what), '  '),
       ...lines.map((line) => `    ${line}`),
     ]),

@@ -12,7 +12,7 @@ import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { CLIENT_ORIGINS, type ClientOrigin } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { diagnoseWithClientAccess } from '../../diagnosis/findings/diagnose';
-import { describeCheckGaps } from '../../diagnosis/findings/inputs';
+import { describeUncheckedInputs } from '../../diagnosis/findings/inputs';
 import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report';
 import { translateForCli } from '../core/advice';
 import { exampleArgsOf, parseCommandLineParts } from '../core/arguments/typed-line';
@@ -57,17 +57,24 @@ async function runStatus(
     app.activity.findLosses(id),
   ]);
   const undismissedLosses = allLosses.filter(({ loss }) => loss === 'new');
-  const { topology, findings, health, uncheckedInputs = [], conditions = [], access } = diagnosis;
-  const notChecked = describeCheckGaps(uncheckedInputs);
+  const {
+    topology,
+    findings,
+    health,
+    uncheckedInputs = [],
+    failoverConditions: conditions = [],
+    clientAccess: access,
+  } = diagnosis;
+  const notChecked = describeUncheckedInputs(uncheckedInputs);
   const nextStart = await predictNextStart(app, { topology, findings });
   // The next command finds locked servers under the name that they had before the login.
   const topologyName = (login && topologyArg) ?? topology.name;
   const enteredArgs = exampleArgsOf(command, parseCommandLineParts(command));
   const { client } = command.opts<{ client?: ClientOrigin }>();
   const hasLogin = login !== undefined;
-  out.result(
+  out.printResult(
     {
-      ...toPublicTopology(topology, topology.engine, health, translateForCli),
+      ...toPublicTopology(topology, topology.engineId, health, translateForCli),
       findings: findings.map((finding) => toPublicFinding(finding, topology.nodes, translateForCli)),
       losses: undismissedLosses.map((entry) => toPublicDataLoss(entry, translateForCli)),
       notChecked: toPublicCheckGaps(uncheckedInputs, translateForCli),
@@ -80,8 +87,8 @@ async function runStatus(
         ...diagnosis,
         name: topologyName,
         losses: undismissedLosses,
-        conditions,
-        client,
+        failoverConditions: conditions,
+        clientOrigin: client,
         notChecked,
         nextStart,
         hasLogin,
@@ -99,5 +106,5 @@ async function runDiagnose({ app, out, operation }: CliInvocation, { id }: Topol
     await diagnoseWithClientAccess(app, id, operation.signal),
     translateForCli,
   );
-  out.result({ report }, report.trimEnd());
+  out.printResult({ report }, report.trimEnd());
 }

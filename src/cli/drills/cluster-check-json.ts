@@ -21,9 +21,19 @@ export function toPublicClusterCheck(check: RecordedClusterCheck): Omit<ClusterC
     // The published type has no 'incomplete', and adding it could break callers. The summary says what is missing.
     verdict: verdict === 'incomplete' ? 'depends' : verdict,
     summary: renderForCli(clusterCheckSummary(check)),
-    commands: check.commands,
+    commands: check.commandCount,
     findings: check.findings.map((finding) => {
-      const { outcome, rule, command, patterns, count, programs, example, hashTag, accepted } = finding;
+      const {
+        outcome,
+        rule,
+        command,
+        keyPatterns: patterns,
+        count,
+        programs,
+        exampleKeys: example,
+        hashTag,
+        isAccepted: accepted,
+      } = finding;
       return {
         id: clusterFindingId(finding),
         outcome,

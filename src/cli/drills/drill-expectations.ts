@@ -5,7 +5,7 @@ import type {
   DrillReport,
   HttpRequestSummary,
 } from '../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import { joinTexts, text } from '../../core/model/text';
 import {
   countLostWrites,
@@ -38,16 +38,16 @@ export interface DrillLimits {
 
 /** Something that a drill had to prove. */
 export interface DrillExpectation {
-  readonly what: string;
-  readonly of?: 'test clients' | 'program';
+  readonly title: string;
+  readonly subject?: 'test clients' | 'program';
   /** What happened instead; undefined if the expectation was met. */
-  readonly failure?: string | undefined;
+  readonly failureMessage?: string | undefined;
   /** The text that a terminal puts before the failure, if `what` would read as if it had passed. */
   readonly failurePrefix?: string;
   /**
    * The text that a terminal shows for a pass, if not `what`. CI systems follow a test by `what`, so that has to stay.
    */
-  readonly passed?: string;
+  readonly passMessage?: string;
   /** Set if a short report only mentions it when it fails. */
   readonly isDetail?: boolean;
   /** Whether the headline about programs reports the failure. The headline knows nothing of limits. */
@@ -65,27 +65,27 @@ export function drillExpectationsOf(
   const expectations: DrillExpectation[] = [];
   if (script)
     expectations.push({
-      what: `${script.name} succeeds`,
+      title: `${script.name} succeeds`,
       failurePrefix: script.name,
-      failure: scriptProblem && renderForCli(scriptProblem),
+      failureMessage: scriptProblem && renderForCli(scriptProblem),
     });
   expectations.push({
-    what: 'The topology recovers',
+    title: 'The topology recovers',
     failurePrefix: 'The topology did not recover',
     isDetail: true,
-    failure: report.trouble && renderForCli(report.trouble),
+    failureMessage: report.trouble && renderForCli(report.trouble),
   });
   if (maxOutage !== undefined)
     expectations.push({
-      what: `Clients wait for ${formatExactDuration(maxOutage)} at most`,
-      of: 'test clients',
-      failure: outageMs > maxOutage ? `they waited for ${formatExactDuration(outageMs)}` : undefined,
+      title: `Clients wait for ${formatExactDuration(maxOutage)} at most`,
+      subject: 'test clients',
+      failureMessage: outageMs > maxOutage ? `they waited for ${formatExactDuration(outageMs)}` : undefined,
     });
   if (maxLost !== undefined)
     expectations.push({
-      what: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
-      of: 'test clients',
-      failure: describeLostWritesFailure(countLostWrites(report), maxLost),
+      title: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
+      subject: 'test clients',
+      failureMessage: describeLostWritesFailure(countLostWrites(report), maxLost),
     });
   if (maxProgramOutage !== undefined) expectations.push(...programExpectations(report, maxProgramOutage));
   return expectations;
@@ -108,23 +108,23 @@ export function programExpectations(
   if (activePrograms.length === 0)
     return [
       {
-        what: 'A program of yours survives',
-        of: 'program',
+        title: 'A program of yours survives',
+        subject: 'program',
         failurePrefix: 'Your programs',
-        failure: 'none was working with the topology before the fault',
+        failureMessage: 'none was working with the topology before the fault',
       },
     ];
   return activePrograms.map((program) => ({
-    what: survivalCaseName(program, programs),
+    title: survivalCaseName(program, programs),
     failurePrefix: programSubjectOf(program, programs),
-    passed: `${programSubjectOf(program, programs)} survives`,
-    of: 'program',
-    failure: describeProgramFailure(program, limitMs),
+    passMessage: `${programSubjectOf(program, programs)} survives`,
+    subject: 'program',
+    failureMessage: describeProgramFailure(program, limitMs),
     isFailureInHeadline: programVerdict(program) !== 'survived',
   }));
 }
 
-function describeProgramFailure(program: ProgramImpact, limitMs: number): string | undefined {
+function describeProgramFailure(program: ClientProgramImpact, limitMs: number): string | undefined {
   const { silentMs, pauseMs = 0 } = program;
   if (programVerdict(program) !== 'survived') return renderForCli(summarizeProgramImpact(program));
   const describeLimit = (): string => `the limit is ${formatExactDuration(limitMs)}`;
@@ -147,19 +147,19 @@ export function programRunExpectations(
   const failure = exitCode === undefined ? undefined : `it exited with ${exitCode}`;
   return [
     {
-      what: `${file} keeps running`,
+      title: `${file} keeps running`,
       failurePrefix: command,
-      failure,
+      failureMessage: failure,
       isFailureInHeadline: true,
       isDetail: true,
     },
     ...(requests
       ? [
           {
-            what: `${requests.url} answers`,
+            title: `${requests.url} answers`,
             failurePrefix: requests.url,
             isDetail: true,
-            failure: describeRequestFailure(requests.summary, limitMs),
+            failureMessage: describeRequestFailure(requests.summary, limitMs),
             isFailureInHeadline: !requests.summary.recovered || requests.summary.hung === true,
           },
         ]
@@ -177,16 +177,16 @@ function describeRequestFailure(
   return `it was interrupted for ${formatExactDuration(longestOutageMs)}; the limit is ${formatExactDuration(limitMs)}`;
 }
 
-const survivalCaseName = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
+const survivalCaseName = (program: ClientProgramImpact, programs: readonly ClientProgramImpact[]): string =>
   `${distinctLabel(program, programs)} survives`;
 
-const programSubjectOf = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
+const programSubjectOf = (program: ClientProgramImpact, programs: readonly ClientProgramImpact[]): string =>
   program.command && programs.length === 1
     ? renderForCli(text('{0}', programSentenceSubject(program, programs)))
     : distinctLabel(program, programs);
 
 /** CI systems merge test cases of the same name. */
-function distinctLabel(program: ProgramImpact, programs: readonly ProgramImpact[]): string {
+function distinctLabel(program: ClientProgramImpact, programs: readonly ClientProgramImpact[]): string {
   const label = programLabel(program);
   const isAmbiguous = programs.some((other) => other !== program && programLabel(other) === label);
   const identity = joinTexts(describeProgramIdentity(program), ', ');
@@ -219,15 +219,15 @@ export function drillJunitReport(
   const { programs = [] } = report;
   const otherCases = programs
     .map((program) => ({
-      what: survivalCaseName(program, programs),
-      skipped:
+      title: survivalCaseName(program, programs),
+      skipReason:
         programVerdict(program) === 'survived' ? undefined : renderForCli(summarizeProgramImpact(program)),
     }))
-    .filter(({ what }) => !expectations.some((one) => one.what === what));
+    .filter(({ title: what }) => !expectations.some((one) => one.title === what));
   return junitXml({
     // CI systems follow tests by their names.
     name: `Failure drill on ${isRandomTopologyName(topologyName) ? `${report.shape} (${report.fault})` : topologyName}`,
-    at: beganAt,
+    startedAt: beganAt,
     cases: [...expectations, ...otherCases],
     output: [
       renderForCli(describeDrillOutcome(report)),

@@ -1,5 +1,5 @@
 import type { DrillProgramRun, DrillReport } from '../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import {
   describeDrillOutcome,
   describeFault,
@@ -24,17 +24,17 @@ import { wrapText } from '../core/wrap-lines';
 import { type DrillExpectation, scriptEffectLines } from './drill-expectations';
 
 const expectationLines = ({
-  what,
-  failure,
+  title: what,
+  failureMessage: failure,
   failurePrefix = what,
-  passed = what,
+  passMessage: passed = what,
 }: DrillExpectation): string[] =>
   failure === undefined
     ? wrapText(passed, `${STATUS_SYMBOLS.ok} `)
     : wrapText(`${failurePrefix}: ${failure}`, `${STATUS_SYMBOLS.error} `);
 
 /** What happened to the requests of `--request`, if there were any. */
-export const requestNotes = (run: DrillProgramRun | undefined): string[] =>
+export const httpRequestNotes = (run: DrillProgramRun | undefined): string[] =>
   run?.requests ? [renderForCli(describeRequests(run.requests))] : [];
 
 /** The last line of a drill that has failed, with all reasons. It is not wrapped: logs are often cut to their last line. */
@@ -42,16 +42,18 @@ function failureReasonLines(
   report: Pick<DrillReport, 'programs' | 'run'>,
   expectations: readonly DrillExpectation[],
 ): string[] {
-  const reasons = expectations.flatMap(({ what, failure, failurePrefix, isFailureInHeadline }) => {
-    if (failure === undefined) return [];
-    if (isFailureInHeadline) return renderForCli(programsHeadline(report));
-    return `${failurePrefix ?? `The limit “${what}” was not met`}: ${failure.replace(/\.$/, '')}.`;
-  });
+  const reasons = expectations.flatMap(
+    ({ title: what, failureMessage: failure, failurePrefix, isFailureInHeadline }) => {
+      if (failure === undefined) return [];
+      if (isFailureInHeadline) return renderForCli(programsHeadline(report));
+      return `${failurePrefix ?? `The limit “${what}” was not met`}: ${failure.replace(/\.$/, '')}.`;
+    },
+  );
   return reasons.length === 0 ? [] : ['', ['The drill failed.', ...new Set(reasons)].join(' ')];
 }
 
 /** For programs that do not affect the exit code, and so have no check that says what happened to them. */
-const affectedProgramLines = (programs: readonly ProgramImpact[]): string[] =>
+const affectedProgramLines = (programs: readonly ClientProgramImpact[]): string[] =>
   programs
     .filter((one) => hasFailedOrUncertainProgram([one]))
     .flatMap((one) =>
@@ -77,20 +79,22 @@ export function programReportLines(
   const { programs = [], shape, run } = report;
   const reasons = failureReasonLines(report, expectations);
   // Requests that only got the status 429 do not show that the URL works.
-  const isRateLimitedPass = ({ failurePrefix, failure }: DrillExpectation): boolean =>
+  const isRateLimitedPass = ({ failurePrefix, failureMessage: failure }: DrillExpectation): boolean =>
     !failure && failurePrefix === run?.requests?.url && Boolean(run?.requests?.summary.limited);
   const checks = expectations.filter(
-    (one) => (isVerbose || one.failure || !one.isDetail) && !isRateLimitedPass(one),
+    (one) => (isVerbose || one.failureMessage || !one.isDetail) && !isRateLimitedPass(one),
   );
   const hasUnjudgedJobs =
     !run?.requests?.endedLimited &&
     !hasFailedOrUncertainProgram(programs) &&
-    programs.some(({ unjudgedWork }) => unjudgedWork);
+    programs.some(({ unjudgedWork: unjudgedCommands }) => unjudgedCommands);
   return [
-    ...[...notes, ...requestNotes(run)].flatMap((note) => wrapText(note)),
+    ...[...notes, ...httpRequestNotes(run)].flatMap((note) => wrapText(note)),
     ...(isVerbose ? ['', ...programEvidenceLines(programs)] : []),
     ...checks.flatMap(expectationLines),
-    ...(isVerbose || expectations.some(({ of }) => of === 'program') ? [] : affectedProgramLines(programs)),
+    ...(isVerbose || expectations.some(({ subject: of }) => of === 'program')
+      ? []
+      : affectedProgramLines(programs)),
     ...(isVerbose ? programAdviceParagraphs : briefProgramAdviceLines)(programs, shape),
     ...(hasUnjudgedJobs ? [SLOW_JOBS_HINT] : []),
     // That programs came back must not be the last word if a check has failed.
@@ -109,8 +113,8 @@ export function drillReportLines(
 ): string[] {
   const { programs = [], remarks = [], felt, shape } = report;
   const checks = expectations.map((one) =>
-    one.of === 'test clients' && programs.length > 0
-      ? { ...one, what: `${one.what} (test clients only)` }
+    one.subject === 'test clients' && programs.length > 0
+      ? { ...one, title: `${one.title} (test clients only)` }
       : one,
   );
   const scriptEffects = scriptEffectLines(report);
@@ -127,11 +131,13 @@ export function drillReportLines(
       ...advice.flatMap((note) => wrapText(note)),
       ...failureReasonLines(report, checks),
     ];
-  const ignoresProgramsInExitCode = !expectations.some(({ of }) => of === 'program');
+  const ignoresProgramsInExitCode = !expectations.some(({ subject: of }) => of === 'program');
   // The nodes of a topology that was created for the drill have random names.
   const omitsMasterName =
     report.run && report.rescue.kind === 'failover' && report.fault !== 'machine' && !isVerbose;
-  const faultSentence = omitsMasterName ? faultTextsOf(report).done('The master') : describeFault(report);
+  const faultSentence = omitsMasterName
+    ? faultTextsOf(report).describeInPastTense('The master')
+    : describeFault(report);
   const earlyDemotionKey = earlyDemotionRemark('').key;
   const notes = [
     withVerboseHint(`${renderForCli(faultSentence)}.`, isVerbose),

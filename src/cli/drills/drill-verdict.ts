@@ -1,6 +1,6 @@
 import { renderMarkdown } from '../../core/document';
 import type { DrillProgramRun, DrillReport } from '../../core/model/observed/drill-report';
-import type { ProgramsReport } from '../../core/model/observed/program-impact';
+import type { ClientImpactReport } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -21,7 +21,7 @@ import {
   drillJunitReport,
   programExpectations,
 } from './drill-expectations';
-import { drillReportLines, programReportLines, requestNotes, withVerboseHint } from './drill-lines';
+import { drillReportLines, httpRequestNotes, programReportLines, withVerboseHint } from './drill-lines';
 import { junitXml } from './junit';
 import type { DrillVerdictOptions, DrillVerdictOptionsWithStart } from './verdict-options';
 
@@ -35,17 +35,17 @@ export const drillOperationContext = (
   { maxProgramOutage, slowJobs }: DrillVerdictOptions,
 ): OperationContext & DrillTimeOptions => ({
   ...operation,
-  watchMs: slowJobs,
-  step(message) {
+  watchAfterFailoverMs: slowJobs,
+  reportStep(message) {
     out.beginPhase(message);
-    operation.step(message);
+    operation.reportStep(message);
   },
   deadline: deadlineAt === undefined ? undefined : { at: deadlineAt, maxProgramOutageMs: maxProgramOutage },
 });
 
 /** The report does not know the command's limits, so it would read as a success although one of them was exceeded. */
 export function withFailedChecks(markdown: string, expectations: readonly DrillExpectation[]): string {
-  const failures = expectations.flatMap(({ what, failure, failurePrefix = what }) =>
+  const failures = expectations.flatMap(({ title: what, failureMessage: failure, failurePrefix = what }) =>
     failure === undefined ? [] : text('The drill failed. {0}', `${failurePrefix}: ${failure}.`),
   );
   const lines = renderMarkdown({ heading: '', introduction: failures, sections: [] }, renderForCli)
@@ -81,11 +81,11 @@ export async function reportDrillVerdict(
       options.junit,
       drillJunitReport(topology.name, report, expectations, options.beganAt),
     );
-  out.result(
+  out.printResult(
     {
       ...result,
       settings: report.settings,
-      expectations: expectations.map(({ what, failure }) => ({ what, failure })),
+      expectations: expectations.map(({ title: what, failureMessage: failure }) => ({ what, failure })),
       comparison,
       requests: report.run?.requests?.summary,
       ...(report.script && {
@@ -99,7 +99,7 @@ export async function reportDrillVerdict(
       ...drillReportLines(report, expectations, globalOptions.verbose === true),
     ],
   );
-  return expectations.every(({ failure }) => failure === undefined);
+  return expectations.every(({ failureMessage: failure }) => failure === undefined);
 }
 
 /**
@@ -110,7 +110,7 @@ export async function reportDrillVerdict(
 export async function reportFailoverVerdict(
   { out, options: globalOptions }: CliInvocation,
   topologyName: string,
-  report: ProgramsReport & { readonly run: DrillProgramRun },
+  report: ClientImpactReport & { readonly run: DrillProgramRun },
   options: DrillVerdictOptionsWithStart & { readonly maxProgramOutage: number },
   extraExpectations: readonly DrillExpectation[],
 ): Promise<boolean> {
@@ -118,7 +118,7 @@ export async function reportFailoverVerdict(
   const expectations = [...programExpectations(report, options.maxProgramOutage), ...extraExpectations];
   const outcome = `${renderForCli(cause)}. ${renderForCli(summarizePrograms(programs))}`;
   const verbose = globalOptions.verbose === true;
-  const notes = requestNotes(run);
+  const notes = httpRequestNotes(run);
   if (options.markdown) {
     const markdown = withFailedChecks(
       renderMarkdown(programImpactDocument(topologyName, report), renderForCli),
@@ -129,13 +129,16 @@ export async function reportFailoverVerdict(
   if (options.junit) {
     const name = `Planned failover of ${isRandomTopologyName(topologyName) ? shape : topologyName}`;
     const output = [outcome, ...unwrappedProgramAdviceLines(programs, shape)];
-    await writeTextFile(options.junit, junitXml({ name, at: options.beganAt, cases: expectations, output }));
+    await writeTextFile(
+      options.junit,
+      junitXml({ name, startedAt: options.beganAt, cases: expectations, output }),
+    );
   }
-  out.result(
+  out.printResult(
     {
       outcome,
       programs: toPublicProgramResults(programs, shape),
-      expectations: expectations.map(({ what, failure }) => ({ what, failure })),
+      expectations: expectations.map(({ title: what, failureMessage: failure }) => ({ what, failure })),
       requests: run.requests?.summary,
     },
     programReportLines(
@@ -150,5 +153,5 @@ export async function reportFailoverVerdict(
       verbose,
     ),
   );
-  return expectations.every(({ failure }) => failure === undefined);
+  return expectations.every(({ failureMessage: failure }) => failure === undefined);
 }

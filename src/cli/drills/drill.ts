@@ -18,7 +18,7 @@ import { printDryRunPlans } from '../core/plans';
 import { createNodeCommandAction } from '../topologies/arguments/node-arguments';
 import { startProgramInBackground } from '../user-program/run-program';
 import { drillOperationContext, faultHoldMsOf, reportDrillVerdict } from './drill-verdict';
-import { type DrillVerdictOptions, parseFaultDuration, withDrillVerdictOptions } from './verdict-options';
+import { type DrillVerdictOptions, parseFaultDurationMs, withDrillVerdictOptions } from './verdict-options';
 
 interface DrillCommandOptions extends DrillVerdictOptions {
   readonly fault?: string;
@@ -66,7 +66,7 @@ export function addCommands(program: Command): void {
     .option(
       '--script-timeout <duration>',
       `stop the script and fail after this time (default: ${formatExactDuration(DEFAULT_SCRIPT_TIMEOUT_MS)})`,
-      parseFaultDuration,
+      parseFaultDurationMs,
     );
   withDrillVerdictOptions(command)
     .option('--compare', 'compare with the previous drill on this topology')
@@ -85,7 +85,7 @@ export function addCommands(program: Command): void {
         const beganAt = Date.now();
         const report = await proposal.run(
           drillOperationContext(invocation, options),
-          invocation.operation.step,
+          invocation.operation.reportStep,
         );
         const hasPassed = await reportDrillVerdict(invocation, topology, report, { ...options, beganAt });
         // For the exit code of an interrupted command.

@@ -1,27 +1,27 @@
 export interface JunitCase {
-  readonly what: string;
-  readonly failure?: string | undefined;
-  readonly skipped?: string | undefined;
+  readonly title: string;
+  readonly failureMessage?: string | undefined;
+  readonly skipReason?: string | undefined;
 }
 
 export interface JunitSuite {
   readonly name: string;
   /** When it began, ms since 1970. */
-  readonly at: number;
+  readonly startedAt: number;
   readonly cases: readonly JunitCase[];
   readonly output: readonly string[];
 }
 
 /** A suite that has just ended as JUnit XML, for the test reports of CI systems. */
-export function junitXml({ name, at, cases, output }: JunitSuite): string {
-  const failureCount = cases.filter(({ failure }) => failure !== undefined).length;
-  const skippedCount = cases.filter(({ skipped }) => skipped !== undefined).length;
+export function junitXml({ name, startedAt: at, cases, output }: JunitSuite): string {
+  const failureCount = cases.filter(({ failureMessage: failure }) => failure !== undefined).length;
+  const skippedCount = cases.filter(({ skipReason: skipped }) => skipped !== undefined).length;
   const seconds = ((Date.now() - at) / 1000).toFixed(3);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites tests="${cases.length}" failures="${failureCount}">`,
     `  <testsuite name="${escapeXml(name)}" tests="${cases.length}" failures="${failureCount}" errors="0" skipped="${skippedCount}" time="${seconds}" timestamp="${new Date(at).toISOString().slice(0, 19)}">`,
-    ...cases.flatMap(({ what, failure, skipped }, i) => {
+    ...cases.flatMap(({ title: what, failureMessage: failure, skipReason: skipped }, i) => {
       // All cases judge the same run, and CI systems add their times up.
       const openTag = `    <testcase classname="${escapeXml(name)}" name="${escapeXml(what)}" time="${i === 0 ? seconds : 0}"`;
       const message = failure ?? skipped;

@@ -22,7 +22,7 @@ import { type JunitCase, junitXml } from './junit';
 export interface ClusterCheckRequest extends SpringOptions, ProgramOutputOptions {
   readonly spec: Spec;
   /** The program and its arguments. */
-  readonly words: readonly string[];
+  readonly programArgs: readonly string[];
   readonly acceptedFindings: readonly string[];
   /** Whether findings that depend on the client, and an incomplete check, fail too. */
   readonly strict?: boolean | undefined;
@@ -56,19 +56,19 @@ const adviceIfNothingRecorded = (port: number | undefined): Text =>
  */
 export async function runWithClusterCheck(
   invocation: CliInvocation,
-  { id, access }: TemporaryTopology,
+  { id, connectionSettings: access }: TemporaryTopology,
   request: ClusterCheckRequest,
 ): Promise<number> {
   const { app, out, operation, timeoutSignal, options } = invocation;
-  const [program = '', ...args] = request.words;
+  const [program = '', ...args] = request.programArgs;
   const startedAt = Date.now();
   let exitCode = EXIT_OK;
   let check: RecordedClusterCheck;
   try {
     const recording = await startClusterCheck(app, id, request.acceptedFindings, operation, {
-      access,
-      needsPort: request.port !== undefined,
-      ifUnused: adviceIfNothingRecorded(request.port),
+      connectionSettings: access,
+      needsServerPort: request.port !== undefined,
+      adviceIfUnused: adviceIfNothingRecorded(request.port),
     });
     try {
       exitCode = await runProgramInForeground(
@@ -93,9 +93,9 @@ export async function runWithClusterCheck(
       request,
       startedAt,
       { heading: CLUSTER_CHECK_TITLE, introduction: [text('{0}', failure)], sections: [] },
-      [{ what: RECORDED_CASE_NAME, failure }],
+      [{ title: RECORDED_CASE_NAME, failureMessage: failure }],
     );
-    out.failure(error, undefined);
+    out.printFailure(error, undefined);
     return exitCode || EXIT_FAILED;
   }
   return reportCheckResult(invocation, request, check, startedAt, exitCode);
@@ -108,7 +108,7 @@ async function reportCheckResult(
   startedAt: number,
   exitCode: number,
 ): Promise<number> {
-  const { spec, words: programArgs, port, strict = false } = request;
+  const { spec, programArgs, port, strict = false } = request;
   const accessArgs = [
     ...(spec.auth === 'none' ? [] : ['--auth', spec.auth, ...passwordArguments(options)]),
     ...(spec.tls ? ['--tls'] : []),
@@ -139,18 +139,18 @@ async function reportCheckResult(
     check.nodesRunUnrecorded.length > 0 ? `Not recorded: ${check.nodesRunUnrecorded.join(', ')}` : undefined;
   const recordedCase: JunitCase =
     failure || strict || !notRecordedMessage
-      ? { what: RECORDED_CASE_NAME, failure: failure ?? notRecordedMessage }
-      : { what: RECORDED_CASE_NAME, skipped: notRecordedMessage };
+      ? { title: RECORDED_CASE_NAME, failureMessage: failure ?? notRecordedMessage }
+      : { title: RECORDED_CASE_NAME, skipReason: notRecordedMessage };
   await writeReports(request, startedAt, document, [
     recordedCase,
     ...result.findings.map((one) => junitCaseOf(one, strict)),
   ]);
-  out.result(
+  out.printResult(
     {
       ...result,
       verdict,
       summary,
-      refusedCommands: check.refused,
+      refusedCommands: check.refusedCommands,
       programExitCode: exitCode,
       next: nextCommand,
     },
@@ -174,8 +174,8 @@ function junitCaseOf(
   const name = `${id} (${rule}, ${accepted ? 'accepted' : outcome})`;
   const message = `${what} ${fix}`;
   return accepted || (outcome === 'depends' && !strict)
-    ? { what: name, skipped: message }
-    : { what: name, failure: message };
+    ? { title: name, skipReason: message }
+    : { title: name, failureMessage: message };
 }
 
 async function writeReports(
@@ -186,7 +186,7 @@ async function writeReports(
 ): Promise<void> {
   const output = [...document.introduction.map(renderForCli), ...sectionLines(document)];
   if (markdown) await writeTextFile(markdown, renderMarkdown(document, renderForCli));
-  if (junit) await writeTextFile(junit, junitXml({ name: JUNIT_SUITE_NAME, at: startedAt, cases, output }));
+  if (junit) await writeTextFile(junit, junitXml({ name: JUNIT_SUITE_NAME, startedAt, cases, output }));
 }
 
 /** Without the escapes of Markdown, so that names can be copied. */

@@ -8,7 +8,7 @@ import { runFailoverDrill } from '../../drills/drill/failover-drill';
 import { describeWhereToConnect } from '../../drills/drill/with-programs/connection-hint';
 import { SPRING_BOOT } from '../../drills/programs/advice/spring-boot-advice';
 import { programLabelOf } from '../../drills/programs/child-program';
-import type { ForwardedAccess } from '../../drills/programs/forward-nodes';
+import type { ForwardedConnectionSettings } from '../../drills/programs/forward-nodes';
 import type { ListeningEndpoint } from '../../drills/programs/master-endpoint';
 import { prepareTopologyForChange } from '../../topologies/find-topologies';
 import type { TemporaryTopology } from '../../topologies/runs/temporary-topology';
@@ -36,20 +36,23 @@ export type RunDrillOptions = DrillVerdictOptions & SpringOptions & HttpRequestF
  */
 export async function runWithDrill(
   invocation: CliInvocation,
-  { id, access }: TemporaryTopology,
+  { id, connectionSettings: access }: TemporaryTopology,
   programArgs: readonly string[],
   fault: string,
   options: RunDrillOptions,
-  proxy: ListeningEndpoint | ForwardedAccess | undefined,
+  proxy: ListeningEndpoint | ForwardedConnectionSettings | undefined,
 ): Promise<boolean> {
   const { app, out, operation } = invocation;
   const [file = '', ...args] = programArgs;
   const topology = await prepareTopologyForChange(app, id, operation);
   const verdictOptions = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options, beganAt: Date.now() };
   const holdMs = faultHoldMsOf(options);
-  const drillContext = { ...drillOperationContext(invocation, verdictOptions), isDisposable: true };
+  const drillContext = { ...drillOperationContext(invocation, verdictOptions), isTopologyDisposable: true };
   const command = programLabelOf(programArgs);
-  const variables = withSpringVariables((proxy ?? access).variables, options);
+  const variables = withSpringVariables(
+    proxy && 'envVariables' in proxy ? proxy.envVariables : (proxy ?? access).variables,
+    options,
+  );
   const program: ProgramToDrill = {
     command,
     start: () => startProgramInBackground(file, args, variables, options.outputFd),
@@ -58,12 +61,12 @@ export async function runWithDrill(
       describeWhereToConnect(command, variables),
     warn: (message) => out.warn(message),
     proxy,
-    builtWith: options.spring && SPRING_BOOT.title,
+    frameworkTitle: options.spring && SPRING_BOOT.title,
     url: options.request,
     requestOptions: {
       headers: options.requestHeader,
       perSecond: options.requestRate,
-      accepted: options.requestStatus,
+      acceptedStatuses: options.requestStatus,
     },
     urlAdvice: text(
       'If your program is a web server, add --request with a URL that makes your program use Redis.',
@@ -76,7 +79,7 @@ export async function runWithDrill(
       program,
       { fault, holdMs },
       drillContext,
-      operation.step,
+      operation.reportStep,
     );
     const extraExpectations = report.run
       ? programRunExpectations(file, report.run, verdictOptions.maxProgramOutage)
@@ -84,7 +87,7 @@ export async function runWithDrill(
     return reportDrillVerdict(invocation, topology, report, verdictOptions, extraExpectations);
   }
   const report = await withWorkingProgram(app, topology, program, drillContext, async (runningProgram) => {
-    await runningProgram.steady;
+    await runningProgram.masterOnceSteady;
     const route = { ...runningProgram.programSources, endpoint: proxy.endpoint };
     return runningProgram.addProgramRun(await runFailoverDrill(app, topology, route, holdMs, drillContext));
   });

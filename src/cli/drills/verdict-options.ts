@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { formatExactDuration } from '../../core/model/format';
 import { MAX_HOLD_DURATION_MS } from '../../drills/faults/fault-options';
-import { parseDuration, parseWholeNumber } from '../core/options';
+import { parseDurationMs, parseWholeNumber } from '../core/options';
 import type { DrillLimits } from './drill-expectations';
 
 /** The options of every command that runs a drill. */
@@ -21,8 +21,8 @@ export interface DrillVerdictOptionsWithStart extends DrillVerdictOptions {
   readonly beganAt: number;
 }
 
-export function parseFaultDuration(input: string): number {
-  const ms = parseDuration(input);
+export function parseFaultDurationMs(input: string): number {
+  const ms = parseDurationMs(input);
   if (ms > MAX_HOLD_DURATION_MS)
     throw new InvalidArgumentError(`Use ${formatExactDuration(MAX_HOLD_DURATION_MS)} at most.`);
   return ms;
@@ -33,19 +33,19 @@ export const withDrillVerdictOptions = (command: Command): Command =>
     .option(
       '--max-program-outage <duration>',
       'fail unless every program of yours is back within this time, and loses no write',
-      parseDuration,
+      parseDurationMs,
     )
     .option(
       '--hold <duration>',
       'how long your programs get to move to the new master before the fault is undone; 20s, or --max-program-outage if that is longer',
-      parseFaultDuration,
+      parseFaultDurationMs,
     )
     .option(
       '--slow-jobs <duration>',
       'the interval of your slowest job; the drill watches that long after the failover, so that the job is judged too',
-      parseFaultDuration,
+      parseFaultDurationMs,
     )
-    .option('--max-outage <duration>', 'how long the drill’s test clients may have to wait', parseDuration)
+    .option('--max-outage <duration>', 'how long the drill’s test clients may have to wait', parseDurationMs)
     .option(
       '--max-lost <n>',
       'how many acknowledged writes of the test clients may be lost',

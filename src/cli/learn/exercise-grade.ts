@@ -23,17 +23,17 @@ export function addExerciseGradeCommand(exerciseCommand: Command): void {
         const reports = gradeReportsInFolder(resolve(folder), output && resolve(output));
         if (output) await writeTextFile(output, gradesCsv(reports));
         if (json)
-          out.result(
+          out.printResult(
             {
               reports: reports.map((one) => ({ ...one, problem: one.problem && renderForCli(one.problem) })),
             },
             '',
           );
-        else if (output) out.note(`Saved ${output}`);
+        else if (output) out.printNote(`Saved ${output}`);
         // Not through `out`, which would drop the carriage returns.
         else process.stdout.write(gradesCsv(reports));
       } catch (error) {
-        out.failure(error, undefined);
+        out.printFailure(error, undefined);
         process.exitCode = EXIT_USAGE_ERROR;
       }
     });

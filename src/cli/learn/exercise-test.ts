@@ -80,10 +80,10 @@ async function testFiles(
   for (const exerciseFile of exerciseFiles) {
     const result = await testFile(invocation, exerciseFile);
     exercises.push(result);
-    if (!options.json) out.partialResult(result, exerciseTestLines(result));
+    if (!options.json) out.printPartialResult(result, exerciseTestLines(result));
   }
   const passed = exercises.every((one) => one.passed);
-  out.result({ passed, exercises }, '');
+  out.printResult({ passed, exercises }, '');
   return passed;
 }
 
@@ -124,7 +124,7 @@ export function exerciseTestResultOf(
       title: withNamesFromFile(renderForCli(localizedStringToText(title, nodeNameByRole))),
       outcome,
       problem,
-      tookMs: step && Math.round(step.ms),
+      tookMs: step && Math.round(step.durationMs),
     };
   });
   return {

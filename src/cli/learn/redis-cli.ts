@@ -28,7 +28,7 @@ export function addCommands(program: Command): void {
     .action((name: string | undefined, args: string[], { node }: { node?: string }, command: Command) =>
       runCliCommand(command, name, async (invocation) => {
         const isNameRedisCliArg = name !== undefined && (await isRedisCliOperand(invocation, name));
-        const operands = { name: isNameRedisCliArg ? undefined : name, nodes: [node ?? []].flat() };
+        const operands = { name: isNameRedisCliArg ? undefined : name, nodeNames: [node ?? []].flat() };
         return runNodeCommandHandler(invocation, operands, (_, topology, [nodeArg]) => {
           if (isNameRedisCliArg) invocation.setTopologyNameForErrorHints(topology.name);
           const cliArgs = isNameRedisCliArg ? [name, ...args] : args;

@@ -1,8 +1,8 @@
-/** What a test's process and the keeper of its topology send each other. */
+/** What a test's process and the worker of its topology send each other. */
 
-export interface KeeperCall {
+export interface WorkerCall {
   readonly id: number;
-  /** A method of the topology, or one of the others in keeper.ts. */
+  /** A method of the topology, or one of the others in worker.ts. */
   readonly method: string;
   readonly args: readonly unknown[];
 }
@@ -17,11 +17,11 @@ export interface SerializedError {
   readonly cause?: SerializedError | undefined;
 }
 
-export type KeeperReply =
+export type WorkerReply =
   | { readonly id: number; readonly result: unknown }
   | { readonly id: number; readonly error: SerializedError };
 
-export type KeeperMessage = KeeperReply | { readonly step: string };
+export type WorkerMessage = WorkerReply | { readonly step: string };
 
 /** No option and no result is nested this deep. */
 const MAX_DEPTH = 32;

@@ -19,7 +19,7 @@ import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
 import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
 import { proposeDrill } from '../../drills/drill/drill';
 import { holdMsIncludingWatch, validateHoldMs } from '../../drills/faults/fault-options';
-import { type ForwardedAccess, openNodeForwarders } from '../../drills/programs/forward-nodes';
+import { type ForwardedConnectionSettings, openNodeForwarders } from '../../drills/programs/forward-nodes';
 import {
   assertValidEndpointOptions,
   type ListeningEndpoint,
@@ -65,7 +65,7 @@ import type {
 } from '../library-types';
 import { randomTopologyName, specWithDefaults } from '../topologies/arguments/spec-options';
 
-/** Runs a topology in this process. The package's `startTopology` has the keeper call it. */
+/** Runs a topology in this process. The package's `startTopology` has the worker call it. */
 export const startTopologyInProcess: typeof StartTopology = async (options = {}) => {
   const {
     engine,
@@ -81,7 +81,7 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
   } = options;
   const fields = normalizeTopologyFields(topologyFields);
   const app = createApplication({ engine, publishOn, encryptNetwork }, createDebugLog(process.env.DEBUG));
-  const reportStep: OperationContext['step'] = (message) => onStep?.(renderForCli(message));
+  const reportStep: OperationContext['reportStep'] = (message) => onStep?.(renderForCli(message));
   try {
     return await withFullErrorMessage(async () => {
       setTimeoutScaleFromEnvironment();
@@ -103,14 +103,14 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
       for (const warning of await swarmWarnings(app, spec)) reportStep(warning);
       const ports = portRequirementsOf(fields);
       const acceptsAnyName = fields.name === undefined;
-      const request = { spec, ports, password, seed: seedDataFromFields(fields) };
+      const request = { spec, portRequirements: ports, password, seed: seedDataFromFields(fields) };
       const temporaryTopology = reuse
         ? await reuseOrCreateTopology(
             app,
             { ...request, acceptsAnyName, onNotReused: reportStep },
-            { signal, step: reportStep },
+            { signal, reportStep },
           )
-        : await createTemporaryTopology(app, request, { signal, step: reportStep });
+        : await createTemporaryTopology(app, request, { signal, reportStep });
       try {
         if (temporaryTopology.warning) reportStep(temporaryTopology.warning);
         // Few tests have an `onStep`, and a server that anyone can reach must not go unnoticed.
@@ -122,16 +122,16 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
           process.emitWarning(renderForCli(warning), 'TopologyLabWarning');
         const activeEndpoint =
           endpointOptions &&
-          (await openMasterEndpoint(app, temporaryTopology, endpointOptions, { signal, step: reportStep }));
+          (await openMasterEndpoint(app, temporaryTopology, endpointOptions, { signal, reportStep }));
         if (activeEndpoint?.warning) reportStep(activeEndpoint.warning);
         // An endpoint is a forwarder already.
         const forwardedAccess =
           forward && !activeEndpoint
-            ? await openNodeForwarders(app, temporaryTopology, undefined, { signal, step: reportStep })
+            ? await openNodeForwarders(app, temporaryTopology, undefined, { signal, reportStep })
             : undefined;
         return createTestTopology(app, temporaryTopology, reportStep, activeEndpoint, forwardedAccess);
       } catch (error) {
-        await temporaryTopology.remove({ signal: NEVER_ABORTED, step: reportStep });
+        await temporaryTopology.remove({ signal: NEVER_ABORTED, reportStep });
         throw error;
       }
     });
@@ -152,30 +152,31 @@ function parseEndpointOption(value: unknown): MasterEndpointOptions | undefined 
 function createTestTopology(
   app: ClosableApplication,
   temporaryTopology: TemporaryTopology,
-  reportStep: OperationContext['step'],
+  reportStep: OperationContext['reportStep'],
   activeEndpoint: ListeningEndpoint | undefined,
-  forwardedAccess: ForwardedAccess | undefined,
+  forwardedAccess: ForwardedConnectionSettings | undefined,
 ): TestTopology {
   const { name } = temporaryTopology;
-  const { info, password } = forwardedAccess ?? temporaryTopology.access;
-  const { variables } = activeEndpoint ?? forwardedAccess ?? temporaryTopology.access;
+  const { info, password } = forwardedAccess ?? temporaryTopology.connectionSettings;
+  const variables =
+    activeEndpoint?.envVariables ?? (forwardedAccess ?? temporaryTopology.connectionSettings).variables;
   const removalController = new AbortController();
-  const operation: OperationContext = { signal: removalController.signal, step: reportStep };
+  const operation: OperationContext = { signal: removalController.signal, reportStep };
   const runningCalls = new Set<Promise<unknown>>();
-  const runOnTopology = <T>(work: (topology: TopologySnapshot) => Promise<T>): Promise<T> => {
+  const runOnTopology = <T>(callback: (topology: TopologySnapshot) => Promise<T>): Promise<T> => {
     const call = withFullErrorMessage(async () => {
       if (removalController.signal.aborted) throw new Failure(text('{0} has been removed', name));
-      return work(await prepareTopologyForChange(app, temporaryTopology.id, operation));
+      return callback(await prepareTopologyForChange(app, temporaryTopology.id, operation));
     });
     runningCalls.add(call);
     return call.finally(() => runningCalls.delete(call));
   };
   const runOnLoadedTopology = <T>(
     topologyAction: GuardedTopologyAction,
-    work: (topology: TopologySnapshot) => Promise<T>,
+    callback: (topology: TopologySnapshot) => Promise<T>,
   ): Promise<T> =>
     runOnTopology(async (topology) =>
-      work(await waitForLoadedTopology(app, topology, topologyAction, operation)),
+      callback(await waitForLoadedTopology(app, topology, topologyAction, operation)),
     );
   // A paused node cannot tell its role, and another one may have taken it over.
   const roleWhenPaused = new Map<string, string | undefined>();
@@ -214,7 +215,7 @@ function createTestTopology(
       await Promise.allSettled(runningCalls);
       await activeEndpoint?.endpoint.close();
       await forwardedAccess?.forwarders.close();
-      await temporaryTopology.remove({ signal: NEVER_ABORTED, step: reportStep }).finally(() => app.close());
+      await temporaryTopology.remove({ signal: NEVER_ABORTED, reportStep }).finally(() => app.close());
     });
     return pendingRemoval;
   };
@@ -230,7 +231,7 @@ function createTestTopology(
     env: { ...variables },
     status: () =>
       runOnTopology(async (topology) =>
-        toPublicTopology(topology, topology.engine).nodes.map(
+        toPublicTopology(topology, topology.engineId).nodes.map(
           ({ name: node, role, container, publishedPort, slots }) => ({
             name: node,
             role,
@@ -262,7 +263,7 @@ function createTestTopology(
       runOnTopology((topology) =>
         runAndDeleteNewBackups(app, topology, operation, async () => {
           const proposal = await proposeHeal(app, topology);
-          const losses = proposal.atStake.map((name) =>
+          const losses = proposal.nodeNamesAtRisk.map((name) =>
             text('{0} may discard writes, and the test library keeps no backup.', name),
           );
           assertLossAccepted({ acceptLoss }, losses, NOTHING_CHANGED);
@@ -310,7 +311,7 @@ async function runDrill(
   app: ClosableApplication,
   topology: TopologySnapshot,
   request: DrillRequest,
-  endpointOrForwarders: ListeningEndpoint | ForwardedAccess | undefined,
+  endpointOrForwarders: ListeningEndpoint | ForwardedConnectionSettings | undefined,
   operation: OperationContext,
 ): Promise<DrillResult> {
   if (request.oldConnections !== undefined && !(endpointOrForwarders && 'endpoint' in endpointOrForwarders))
@@ -319,12 +320,12 @@ async function runDrill(
   const route =
     endpointOrForwarders &&
     ('endpoint' in endpointOrForwarders
-      ? { endpoint: endpointOrForwarders.endpoint, oldConnections }
+      ? { endpoint: endpointOrForwarders.endpoint, oldConnectionsMode: oldConnections }
       : { traffic: endpointOrForwarders.forwarders.traffic });
   const watchMs = validateHoldMs(request.slowJobsMs ?? 0);
   const holdMs = holdMsIncludingWatch(validateHoldMs(request.holdMs), watchMs);
   const proposal = await proposeDrill(app, topology, { ...request, holdMs }, route);
-  const drillContext = { ...operation, watchMs };
+  const drillContext = { ...operation, watchAfterFailoverMs: watchMs };
   return toPublicDrillResult(topology.name, await proposal.run(drillContext));
 }
 
@@ -359,7 +360,7 @@ async function runAndDeleteNewBackups<T>(
 ): Promise<T> {
   const engine = await app.monitor.connect();
   const listTopologyBackups = async (): Promise<Backup[]> =>
-    (await listBackups(engine)).saved.filter((backup) => backup.topology.id === topology.id);
+    (await listBackups(engine)).completed.filter((backup) => backup.topology.id === topology.id);
   const existingIds = new Set((await listTopologyBackups()).map(({ id }) => id));
   try {
     return await action();

@@ -6,7 +6,7 @@ import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-names';
 import { programLabelOf } from '../../drills/programs/child-program';
-import type { ForwardedAccess } from '../../drills/programs/forward-nodes';
+import type { ForwardedConnectionSettings } from '../../drills/programs/forward-nodes';
 import type { ListeningEndpoint } from '../../drills/programs/master-endpoint';
 import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../drills/programs/old-connections';
 import { createSeedLoader } from '../../topologies/backup/seed';
@@ -95,7 +95,7 @@ function checkOptionCombination(command: Command, options: RunOptions): void {
 }
 
 /** A single server is enough for a check, unless more was asked for. @throws Failure */
-function specForClusterCheck({ spec, asked = {}, file }: CliUpRequest): Spec {
+function specForClusterCheck({ spec, requestedFields: asked = {}, file }: CliUpRequest): Spec {
   if (spec.shape === 'cluster')
     throw new Failure(
       text(
@@ -204,13 +204,13 @@ ${exampleHelpText('run --shape sentinel --image redis:8.8 -- npm test')}
     .action((commandLine: string[], options: RunOptions, command: Command) => {
       checkOptionCombination(command, options);
       if (options.endpoint) defaultToSentinelShape(command, options);
-      const work = async (invocation: CliInvocation): Promise<unknown> => {
+      const handleInvocation = async (invocation: CliInvocation): Promise<unknown> => {
         const { file } = options;
         const name = randomTopologyName(options.reuse ? 'reuse' : 'run');
         const request = await buildUpRequest(command, invocation, file === undefined ? { name } : { file });
         const baseSpec = options.checkCluster ? specForClusterCheck(request) : request.spec;
         // Parallel jobs share a file, and so cannot have its name.
-        const spec = request.asked?.name === undefined ? { ...baseSpec, name } : baseSpec;
+        const spec = request.requestedFields?.name === undefined ? { ...baseSpec, name } : baseSpec;
         const ports = portsOfNodes(request, options);
         if (options.endpoint) {
           const { assertValidEndpointOptions } = await importDrillObservers();
@@ -232,7 +232,10 @@ ${exampleHelpText('run --shape sentinel --image redis:8.8 -- npm test')}
         const plan = await proposeTopologyCreation(invocation.app, spec, request.password, request.seed);
         return printDryRunPlans(invocation, { ...plan, remarks: [...plan.remarks, ...portRemarks(ports)] });
       };
-      return runCliCommand(command, undefined, work, { discoversTopologies: false, onInterrupt: 'wait' });
+      return runCliCommand(command, undefined, handleInvocation, {
+        discoversTopologies: false,
+        onInterrupt: 'wait',
+      });
     });
   groupOptionsInHelp(runCommand, {
     'The topology:':
@@ -260,7 +263,7 @@ async function runWithTopology(
   const [program = '', ...args] = commandLine;
   await assertNewTopologiesReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
-  const onNote = (note: Text): void => out.note(renderForCli(note));
+  const onNote = (note: Text): void => out.printNote(renderForCli(note));
   // A server that is meant to be used after the run needs its port itself.
   const mayOutliveRun = keepOnFailure === true || (options.reuse === true && Boolean(options.set?.name));
   let freesFirstPort = false;
@@ -271,7 +274,7 @@ async function runWithTopology(
   const request = {
     spec,
     password,
-    ports,
+    portRequirements: ports,
     leavesFirstHostPortFree: freesFirstPort,
     seed: seed && { ...seed, onLoaded: onNote },
   };
@@ -285,7 +288,7 @@ async function runWithTopology(
     : await createTemporaryTopology(app, request, operation);
   let exitCode = 0;
   let openedEndpoint: ListeningEndpoint | undefined;
-  let forwardedNodes: ForwardedAccess | undefined;
+  let forwardedNodes: ForwardedConnectionSettings | undefined;
   try {
     throwIfCancelled(operation.signal);
     out.clearProgress();
@@ -314,7 +317,7 @@ async function runWithTopology(
         forwardedNodes = await openNodeForwarders(app, topology, programLabelOf(commandLine), operation);
     }
     if (topology.needsAddressMap && !openedEndpoint && !forwardedNodes)
-      out.note(
+      out.printNote(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
     if (options.checkCluster) {
@@ -323,14 +326,14 @@ async function runWithTopology(
         ...options,
         port: requiredPort,
         spec,
-        words: commandLine,
+        programArgs: commandLine,
         acceptedFindings,
       });
     } else if (drill === undefined)
       exitCode = await runProgramInForeground(
         program,
         args,
-        withSpringVariables((openedEndpoint ?? topology.access).variables, options),
+        withSpringVariables(openedEndpoint?.envVariables ?? topology.connectionSettings.variables, options),
         timeoutSignal,
         options.outputFd,
       );
@@ -357,16 +360,16 @@ async function runWithTopology(
     // A program that was interrupted has not failed.
     const hasFailed = timeoutSignal?.aborted || (exitCode !== 0 && !operation.signal.aborted);
     if (keepOnFailure && hasFailed) {
-      await topology.keep();
-      out.note(`${topology.name} was kept.`);
-      out.note(`For its logs: redis-topology-lab logs ${topology.name}`);
-      out.note(`To remove it and delete its data: redis-topology-lab down ${topology.name}`);
+      await topology.makePermanent();
+      out.printNote(`${topology.name} was kept.`);
+      out.printNote(`For its logs: redis-topology-lab logs ${topology.name}`);
+      out.printNote(`To remove it and delete its data: redis-topology-lab down ${topology.name}`);
     } else {
       // A failure to remove the topology says nothing about the program, so the program's exit code stands.
       await topology.remove({ ...operation, signal: NEVER_ABORTED }).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
         out.warn(text('{0}', failureMessageForApiCallers(error)));
-        out.note(`The next run tries again to remove the rest of ${topology.name}.`);
+        out.printNote(`The next run tries again to remove the rest of ${topology.name}.`);
       });
     }
   }

@@ -53,7 +53,7 @@ interface TopologyChange {
   readonly topology: TopologySnapshot;
   readonly request: ApplyRequest;
   /** The hash of the URI of the topology file that requests the change. */
-  readonly mark?: string;
+  readonly fileUriHash?: string;
 }
 
 export function addCommands(program: Command): void {
@@ -137,7 +137,7 @@ async function readChangeFromFile(
   const { monitor } = invocation.app;
   const { spec, fields, uriHash } = await loadTopologyFile(path);
   const optionFields = requestFromOptions(options).fields;
-  await monitor.relist();
+  await monitor.relistTopologies();
   const id = options.to ?? findCreatedTopology(monitor, spec.name)?.id;
   if (id === undefined)
     throw new Failure(text('There is no topology {0} yet', spec.name), {
@@ -151,7 +151,7 @@ async function readChangeFromFile(
     });
   return {
     topology,
-    mark: uriHash,
+    fileUriHash: uriHash,
     request: applyRequestForFile(
       withChangedFields({ spec, fields }, adaptFieldsToShape(optionFields, optionFields.shape ?? spec.shape)),
     ),
@@ -168,18 +168,18 @@ async function applyInPlace(invocation: CliInvocation, { topology, request }: To
   });
   if (options.dryRun) {
     assertLossAccepted(operation, proposal.losses, proposal.lossAvoidanceAdvice ?? MEMORY_LOSS_ADVICE);
-    const plans = proposal.changes ? [confirmationToJson(proposal)] : [];
-    return out.result(
+    const plans = proposal.hasChanges ? [confirmationToJson(proposal)] : [];
+    return out.printResult(
       { dryRun: true, plans, differences: toDifferencesJson(proposal.differences) },
-      proposal.changes
+      proposal.hasChanges
         ? [...confirmationLines(proposal), nothingChangedLine(invocation)]
         : [proposal.title, ...proposal.remarks].map(renderForCli),
     );
   }
   const applyResult = await proposal.run(operation);
-  const { programs } = applyResult;
+  const { programImpacts: programs } = applyResult;
   const result = toApplyResultJson(applyResult, translateForCli);
-  out.result({ ...result, programs: toPublicProgramResults(programs, topology.shape) }, [
+  out.printResult({ ...result, programs: toPublicProgramResults(programs, topology.shape) }, [
     result.summary,
     ...result.notes,
     ...(result.backup === undefined ? [] : [`The backup from before the change is "${result.backup}".`]),
@@ -189,7 +189,7 @@ async function applyInPlace(invocation: CliInvocation, { topology, request }: To
 
 async function applyToCopy(
   invocation: CliInvocation,
-  { topology, request, mark }: TopologyChange,
+  { topology, request, fileUriHash: mark }: TopologyChange,
   name: string,
   ports: PortRequirements,
 ): Promise<void> {
@@ -201,16 +201,16 @@ async function applyToCopy(
   const proposal = await proposeClone(app, topology, {
     wantedSpec: cloneSpec,
     name,
-    mark,
+    topologyFileId: mark,
     password: login?.password,
   });
   if (options.dryRun) return printDryRunPlans(invocation, proposal);
-  const { id, keys, summary, remarks } = await proposal.run(operation);
+  const { id, keyCount: keys, summary, remarks } = await proposal.run(operation);
   const copiedTopology = await queryTopology(app, id);
   const notes = remarks.map(renderForCli);
-  out.result(
+  out.printResult(
     {
-      copy: toPublicTopology(copiedTopology, copiedTopology.engine),
+      copy: toPublicTopology(copiedTopology, copiedTopology.engineId),
       keys,
       summary: renderForCli(summary),
       notes,

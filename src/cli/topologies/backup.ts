@@ -97,10 +97,10 @@ export function addCommands(program: Command): void {
           throw new Failure(text('--create generates the password, so you cannot specify one'), {
             next: text('To choose the password yourself, create the topology with “up”, then use “restore”.'),
           });
-        const backup = selectBackup((await readBackups(invocation)).saved, backupName);
+        const backup = selectBackup((await readBackups(invocation)).completed, backupName);
         if (missing || match !== undefined)
           return restoreKeys(invocation, await openTopologyForCommand(invocation, name), backup, {
-            missing,
+            onlyMissing: missing,
             pattern: match,
           });
         const proposal = create
@@ -175,20 +175,20 @@ async function createAndPrintBackup(
 ): Promise<void> {
   const { app, out, operation } = invocation;
   const name =
-    requestedName?.trim() ?? suggestedBackupName(topology.name, (await readBackups(invocation)).saved);
+    requestedName?.trim() ?? suggestedBackupName(topology.name, (await readBackups(invocation)).completed);
   const summary = renderForCli(await backUpTopology(app, topology, name, operation));
-  out.result(
-    { ...backupToJson(selectBackup((await readBackups(invocation)).saved, name)), summary },
+  out.printResult(
+    { ...backupToJson(selectBackup((await readBackups(invocation)).completed, name)), summary },
     summary,
   );
 }
 
 async function printBackups(invocation: CliInvocation): Promise<void> {
   const { out } = invocation;
-  const { saved, unfinished } = await readBackups(invocation);
+  const { completed: saved, unfinished } = await readBackups(invocation);
   for (const { id, name } of unfinished) {
     out.warn(text('The backup "{0}" is still being saved, or was interrupted.', name));
-    out.note(`If it was interrupted, delete it with: redis-topology-lab remove-backup ${id}`);
+    out.printNote(`If it was interrupted, delete it with: redis-topology-lab remove-backup ${id}`);
   }
   const backups = saved.map(backupToJson);
   const rows = backups.map(({ name, topology, oneShard, createdAt, keys, bytes }) => [
@@ -198,7 +198,7 @@ async function printBackups(invocation: CliInvocation): Promise<void> {
     formatCount(keys),
     formatBytes(bytes),
   ]);
-  out.result(
+  out.printResult(
     backups,
     rows.length === 0
       ? 'There are no backups.'
@@ -221,9 +221,9 @@ async function runReplaceDataProposal(
     printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
     return options.dryRun === true;
   }
-  const { what, safetyBackup } = await proposal.run(operation);
+  const { summary: what, safetyBackupName: safetyBackup } = await proposal.run(operation);
   const summary = renderForCli(what);
-  out.result({ ...resultFields, safetyBackup, summary }, [summary, ...nextCommandLines]);
+  out.printResult({ ...resultFields, safetyBackup, summary }, [summary, ...nextCommandLines]);
   return true;
 }
 
@@ -243,11 +243,17 @@ async function restoreKeys(
     printDryRunPlans(invocation, { ...plan, remarks: [...losses, ...refusal, ...plan.remarks] });
     return options.dryRun === true;
   }
-  const { added, replaced, skipped, changedSince, expired, safetyBackup, what } = await out.showSlowSteps(
-    () => proposal.run(operation),
-  );
+  const {
+    addedCount: added,
+    replacedCount: replaced,
+    skippedCount: skipped,
+    changedAfterWriteCount: changedSince,
+    expiredCount: expired,
+    safetyBackupName: safetyBackup,
+    summary: what,
+  } = await out.showSlowSteps(() => proposal.run(operation));
   const summary = renderForCli(what);
-  out.result(
+  out.printResult(
     { restored: backup.name, added, replaced, skipped, changedSince, expired, safetyBackup, summary },
     summary,
   );
@@ -256,18 +262,18 @@ async function restoreKeys(
 
 async function exportBackupFiles(invocation: CliInvocation, name: string, folder: string): Promise<void> {
   const { app, out, operation } = invocation;
-  const backup = selectBackup((await readBackups(invocation)).saved, name);
+  const backup = selectBackup((await readBackups(invocation)).completed, name);
   const { files, what } = await exportBackup({ monitor: app.monitor, operation }, backup, folder);
-  out.result({ files }, renderForCli(what));
+  out.printResult({ files }, renderForCli(what));
 }
 
 async function removeBackups(invocation: CliInvocation, names: readonly string[]): Promise<void> {
   const { app, out, operation } = invocation;
-  const { saved, unfinished } = await readBackups(invocation);
+  const { completed: saved, unfinished } = await readBackups(invocation);
   const backups = [...new Set(names.map((name) => selectBackup([...saved, ...unfinished], name)))];
   await deleteBackups({ monitor: app.monitor, operation }, backups);
   const removed = backups.map(({ name }) => name);
-  out.result(
+  out.printResult(
     { removed },
     removed.map((name) => `The backup "${name}" was deleted.`),
   );

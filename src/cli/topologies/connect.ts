@@ -63,7 +63,7 @@ async function printEnv(
   const access = await prepareProgramConnectionSettings(app.monitor, id, caCertificateFolder());
   const variables = withSpringVariables(access.variables, envOptions);
   const unsetCommands = envUnsetLines(staleTopologyVariableNames(variables), envOptions.format);
-  out.result(
+  out.printResult(
     variables,
     options.json ? [] : [...unsetCommands, ...envAssignmentLines(variables, envOptions.format)],
   );
@@ -78,15 +78,15 @@ async function printCode(
   if (!generator) throw new Error(`unknown library ${library}`);
   const { code, info } = await generateConnectionCode(app, topology, generator, clients);
   const requiredVariables = [PASSWORD_VARIABLE, CA_FILE_VARIABLE].filter((name) => code.includes(name));
-  out.result({ language: generator.language, code, variables: requiredVariables }, code.trimEnd());
+  out.printResult({ language: generator.languageId, code, variables: requiredVariables }, code.trimEnd());
   if (requiredVariables.length > 0)
-    out.note(
+    out.printNote(
       `For ${requiredVariables.join(' and ')}: redis-topology-lab env ${quoteShellArg(topology.name)}`,
     );
   const { sharedNetwork, networkName } = topology.nodes[0]?.container ?? {};
-  const network = sharedNetwork ? `container:${sharedNetwork.holder}` : networkName;
-  if (clients === 'containers' && network) out.note(`Run it in a container with --network ${network}`);
-  if (info.onlyOn) out.warn(text('This code works only on {0}.', info.onlyOn));
+  const network = sharedNetwork ? `container:${sharedNetwork.holderName}` : networkName;
+  if (clients === 'containers' && network) out.printNote(`Run it in a container with --network ${network}`);
+  if (info.onlyOnMachine) out.warn(text('This code works only on {0}.', info.onlyOnMachine));
   if (requiresClientCertificates(topology))
     out.warn(text('The servers also require a client certificate: add one to the code.'));
 }

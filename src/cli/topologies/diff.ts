@@ -53,7 +53,7 @@ async function showDiff(
   backupName: string,
   limit = options.json ? DEFAULT_JSON_KEY_LIMIT : DEFAULT_TEXT_KEY_LIMIT,
 ): Promise<void> {
-  const { saved } = await listBackups(await app.monitor.connect(), operation.signal);
+  const { completed: saved } = await listBackups(await app.monitor.connect(), operation.signal);
   const backup = selectBackup(saved, backupName);
   const diff = await out.showSlowSteps(() => diffBackup(app, topology, backup, limit, operation));
   const { counts, keys } = diff;
@@ -61,12 +61,12 @@ async function showDiff(
   const omittedKeyCount = KEY_DIFFERENCE_KINDS.reduce((sum, kind) => sum + counts[kind], -keys.length);
   const header = { topology: topology.name, backup: backup.name, oneShard: isSingleShardBackup(backup) };
   if (options.json)
-    out.result(
+    out.printResult(
       { ...header, counts, keys: keys.map(differenceToJson), omitted: omittedKeyCount, summary },
       [],
     );
   else
-    out.result(undefined, [
+    out.printResult(undefined, [
       ...keyDifferenceLines(diff, topology),
       ...singleShardBackupWarnings(backup).map(
         (remark) => `${renderForCli(remark)} Only its slots were compared.`,
@@ -85,7 +85,13 @@ const valuePreviewToJson = (value: ValuePreview | undefined) =>
     expiresAt: value.expiresAt === undefined ? undefined : formatExpiryDate(value.expiresAt),
   };
 
-const differenceToJson = ({ kind, db, key, inBackup, inTopology }: KeyDifference) => ({
+const differenceToJson = ({
+  kind,
+  db,
+  key,
+  backupValue: inBackup,
+  topologyValue: inTopology,
+}: KeyDifference) => ({
   kind,
   db,
   key: toPrintableText(key),
@@ -95,8 +101,8 @@ const differenceToJson = ({ kind, db, key, inBackup, inTopology }: KeyDifference
 
 function keyDifferenceLines(diff: BackupDiff, { name }: TopologySnapshot): string[] {
   const linesOf = (difference: KeyDifference): string[] => {
-    const backupValue = renderForCli(describeValuePreview(difference.inBackup));
-    const currentValue = renderForCli(describeValuePreview(difference.inTopology));
+    const backupValue = renderForCli(describeValuePreview(difference.backupValue));
+    const currentValue = renderForCli(describeValuePreview(difference.topologyValue));
     if (difference.kind === 'onlyInBackup') return [`  ${formatKeyWithDatabase(difference)}  ${backupValue}`];
     if (difference.kind === 'onlyInTopology')
       return [`  ${formatKeyWithDatabase(difference)}  ${currentValue}`];

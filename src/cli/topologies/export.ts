@@ -58,16 +58,16 @@ async function exportComposeFolder(
 ): Promise<void> {
   const blueprint = await readExportBlueprint(monitor, topology.id, operation.signal);
   for (const remark of blueprint.remarks) out.warn(remark);
-  const withSecrets = blueprint.password && withPassword === true;
+  const withSecrets = blueprint.requiresPassword && withPassword === true;
   const files = await createComposeExport(monitor, topology, blueprint, withSecrets);
   const folder = output ?? blueprint.name;
   await writeFilesToNewFolder(folder, files);
   const ports = blueprint.nodes.flatMap(({ publishedPort }) => publishedPort ?? []);
   const instruction =
-    blueprint.password && !withSecrets
+    blueprint.requiresPassword && !withSecrets
       ? 'Replace @PASSWORD@ in the files in secrets/ with a password, then run'
       : 'Run';
-  out.result({ files: files.map(({ path }) => join(folder, path)) }, [
+  out.printResult({ files: files.map(({ path }) => join(folder, path)) }, [
     `Exported to ${folder}. ${instruction} “${COMPOSE_UP_COMMAND}” in that folder.`,
     ...(ports.length > 0
       ? [`It publishes ports that are free now, so that it can run beside the original: ${ports.join(', ')}`]
@@ -93,7 +93,7 @@ async function exportScriptOrTopologyFile(
     'spec' in exportSource
       ? formatTopologyFile({ ...exportSource.spec, name: toTopologyName(topology.name) })
       : generateShellScript(exportSource, renderForCli);
-  if (output === undefined) return out.result({ content }, content.trimEnd());
+  if (output === undefined) return out.printResult({ content }, content.trimEnd());
   await writeTextFile(output, content, { flag: 'wx', mode: isScript ? 0o755 : 0o644 });
-  out.result({ files: [output] }, `Exported to ${output}.`);
+  out.printResult({ files: [output] }, `Exported to ${output}.`);
 }

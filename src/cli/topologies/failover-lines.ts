@@ -4,7 +4,7 @@ import { text } from '../../core/model/text';
 import {
   decisiveFailoverCondition,
   describeConditionOutcome,
-  describeFailoverOutlook,
+  describeFailoverReadiness,
   failoverCaveat,
 } from '../../diagnosis/findings/outlook/failover-outlook';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
@@ -16,7 +16,7 @@ const outcomeLine = (condition: FailoverCondition, description: string): string 
   `  ${renderForCli(describeConditionOutcome(condition)).padEnd(OUTCOME_WIDTH)}  ${description}`;
 
 function conditionLines(condition: FailoverCondition): string[] {
-  const { what, reason } = condition;
+  const { description: what, reason } = condition;
   const line = outcomeLine(condition, renderForCli(what));
   return reason ? [line, `${' '.repeat(OUTCOME_WIDTH + 6)}${renderForCli(reason)}`] : [line];
 }
@@ -27,16 +27,18 @@ export const failoverConditionLines = (conditions: readonly FailoverCondition[])
     ? []
     : [
         '',
-        ...wrapIfTerminal(renderForCli(describeFailoverOutlook(conditions))),
+        ...wrapIfTerminal(renderForCli(describeFailoverReadiness(conditions))),
         ...conditions.flatMap(conditionLines),
       ];
 
 /** Only the outlook, below the findings, which it does not repeat. */
 export function failoverOutlookLines(conditions: readonly FailoverCondition[]): string[] {
   if (conditions.length === 0) return [];
-  const isExplainedByFindings = decisiveFailoverCondition(conditions)?.findings.length;
+  const isExplainedByFindings = decisiveFailoverCondition(conditions)?.findingIds.length;
   return wrapIfTerminal(
-    renderForCli(describeFailoverOutlook(conditions, isExplainedByFindings ? text('see above') : undefined)),
+    renderForCli(
+      describeFailoverReadiness(conditions, isExplainedByFindings ? text('see above') : undefined),
+    ),
   );
 }
 

@@ -85,6 +85,6 @@ function assertNodeMayBeOmitted(topology: TopologySnapshot, name: string): void 
   if (shards.length > 1 && exampleMaster)
     throw new UsageError(text('Name the master to fail over, or the replica to promote'), {
       choices: mastersListSentence(masters),
-      example: ['failover', name, exampleMaster.name],
+      exampleArgs: ['failover', name, exampleMaster.name],
     });
 }

@@ -30,7 +30,7 @@ import { creationWarnings, proposeTopologyRemoval } from '../../topologies/up/pr
 import { proposeBringUp } from '../../topologies/up/propose-up';
 import { failureLines } from '../core/advice';
 import { caCertificateFolder, removeLocalBuiltInEngine } from '../core/application';
-import { assertNoUrl, openTopologyForCommand, resolveTopology } from '../core/find-topology';
+import { assertTopologyArgIsNotUrl, openTopologyForCommand, resolveTopology } from '../core/find-topology';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
 import { addCommandWithExample, DRY_RUN_OPTION, exampleHelpText, exampleSentence } from '../core/options';
 import { renderForCli } from '../core/output';
@@ -56,11 +56,11 @@ export function addCommands(program: Command): void {
         nameOrFile !== undefined && isTopologyFile(nameOrFile)
           ? { file: nameOrFile }
           : { name: nameOrFile ?? options.shape ?? 'replication' };
-      const work = async (invocation: CliInvocation): Promise<void> => {
-        assertNoUrl(nameOrFile);
+      const handleInvocation = async (invocation: CliInvocation): Promise<void> => {
+        assertTopologyArgIsNotUrl(nameOrFile);
         await runUpCommand(invocation, await buildUpRequest(command, invocation, source));
       };
-      return runCliCommand(command, nameOrFile, work, { discoversTopologies: false });
+      return runCliCommand(command, nameOrFile, handleInvocation, { discoversTopologies: false });
     });
 
   addCommandWithExample(program, 'down shop', 'remove topologies with their data')
@@ -82,7 +82,7 @@ export function addCommands(program: Command): void {
     .action((_, command: Command) =>
       runCliCommand(command, undefined, async ({ out }) => {
         await removeLocalBuiltInEngine();
-        out.result({ removed: BUILT_IN_ENGINE_SETTING }, 'The built-in engine was removed.');
+        out.printResult({ removed: BUILT_IN_ENGINE_SETTING }, 'The built-in engine was removed.');
       }),
     );
 }
@@ -91,7 +91,7 @@ async function runUpCommand(invocation: CliInvocation, request: CliUpRequest): P
   const { app, out, operation, options } = invocation;
   const seed = request.seed && {
     ...request.seed,
-    onLoaded: (summary: Text) => out.note(renderForCli(summary)),
+    onLoaded: (summary: Text) => out.printNote(renderForCli(summary)),
   };
   const proposal = await proposeBringUp(app, { ...request, seed }, (note) => out.warn(note));
   const existingTopology = findCreatedTopology(app.monitor, request.spec.name);
@@ -112,7 +112,7 @@ async function runUpCommand(invocation: CliInvocation, request: CliUpRequest): P
     existingTopology ? {} : request.ports,
   ))
     out.warn(creationWarning);
-  const topologyJson = toPublicTopology(topology, topology.engine);
+  const topologyJson = toPublicTopology(topology, topology.engineId);
   try {
     const { info, variables } = await prepareProgramConnectionSettings(
       app.monitor,
@@ -129,14 +129,14 @@ async function runUpCommand(invocation: CliInvocation, request: CliUpRequest): P
       );
     // CI jobs log this output, so the password is left out. The “env” command prints it.
     const { [PASSWORD_VARIABLE]: _, ...environment } = { ...variables, ...clientEnvironmentOf(info) };
-    out.result({ ...topologyJson, environment }, [
+    out.printResult({ ...topologyJson, environment }, [
       `${topology.name} is ready: ${variables.REDIS_URL?.replace(/:[^:@/]*@/, ':…@')}`,
       `For its connection variables: redis-topology-lab env ${quoteShellArg(topology.name)}`,
     ]);
   } catch (error) {
     if (!(error instanceof NotConnectableFailure)) throw error;
     // Other commands can still reach the topology through its engine.
-    out.result(topologyJson, [`${topology.name} is ready.`, ...failureLines(error, topology.name)]);
+    out.printResult(topologyJson, [`${topology.name} is ready.`, ...failureLines(error, topology.name)]);
   }
 }
 
@@ -150,7 +150,7 @@ async function warnIfFileDiffers(
   const difference = await describeFileDifferences(app, id, file.fields);
   if (!difference) return;
   out.warn(difference);
-  out.note(`To apply the file: redis-topology-lab apply ${quoteShellArg(file.path)}`);
+  out.printNote(`To apply the file: redis-topology-lab apply ${quoteShellArg(file.path)}`);
 }
 
 /** Removes topologies with their data, or stops them. All are checked before the first is changed. */
@@ -182,12 +182,16 @@ async function runDownCommand(
   );
   for (const [i, proposal] of proposals.entries())
     await proposal.run(operation).catch(rethrowWithChanges(() => messages.slice(0, i)));
-  out.result(keepData ? { stopped: topologyNames } : { removed: topologyNames }, messages.map(renderForCli));
+  out.printResult(
+    keepData ? { stopped: topologyNames } : { removed: topologyNames },
+    messages.map(renderForCli),
+  );
 }
 
 /** If a file was given, only the topology created from it will do: another one can have the same name. @throws Failure */
 async function assertCreatedFromFile(topology: TopologySnapshot, nameOrFile: string): Promise<void> {
-  if (!isTopologyFile(nameOrFile) || topology.file === (await loadTopologyFile(nameOrFile)).uriHash) return;
+  if (!isTopologyFile(nameOrFile) || topology.topologyFileId === (await loadTopologyFile(nameOrFile)).uriHash)
+    return;
   throw new Failure(text('There is no record that {0} was created from {1}', topology.name, nameOrFile), {
     next: text('Nothing was changed. If you mean this topology, use its name instead of the file.'),
   });

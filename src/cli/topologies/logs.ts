@@ -50,9 +50,9 @@ async function printLogs(
       nodes,
       tail,
       AbortSignal.any([operation.signal, out.stdoutClosedSignal]),
-      (log) => out.partialResult(log, formatLog(log)),
+      (log) => out.printPartialResult(log, formatLog(log)),
     );
   }
   const nodeLogs = await readNodeLogs(app, nodes, tail, operation.signal);
-  out.result(nodeLogs, nodeLogs.flatMap(formatLog));
+  out.printResult(nodeLogs, nodeLogs.flatMap(formatLog));
 }

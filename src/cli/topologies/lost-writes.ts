@@ -38,9 +38,9 @@ async function dismissLosses({ app, out }: CliInvocation, { id, name }: Topology
     id,
     newLosses.map((entry) => entry.id),
   );
-  await app.sessions.sessionOf(id)?.flush();
+  await app.engineSessions.sessionOf(id)?.flush();
   const lines = newLosses.map(({ what }) => `Dismissed: ${renderForCli(what)}.`);
-  out.result(
+  out.printResult(
     { dismissed: newLosses.map((entry) => toPublicDataLoss(entry, translateForCli)) },
     lines.length > 0 ? lines : `Nothing to do: ${name} has no loss to dismiss.`,
   );
@@ -51,7 +51,7 @@ async function showLostWrites(
   topology: TopologySnapshot,
 ): Promise<void> {
   const { name, partition } = topology;
-  const { lost, atStake } = await listCurrentWriteLosses(app, topology, operation);
+  const { pastLosses: lost, writesAtRisk: atStake } = await listCurrentWriteLosses(app, topology, operation);
   const reports = [...lost.map(([, list]) => list), ...atStake];
   // Where several backups have a missing key, the newest must come first.
   const quotedBackupNames = lost
@@ -79,7 +79,7 @@ async function showLostWrites(
   const paragraphs = [...reports.map(lostWritesLines), nextCommands.flat().filter(Boolean)].filter(
     (lines) => lines.length > 0,
   );
-  out.result(
+  out.printResult(
     {
       losses: lost.map(([entry, list]) => ({
         ...toPublicDataLoss(entry, translateForCli),

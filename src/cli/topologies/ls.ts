@@ -37,8 +37,8 @@ async function listTopologies(invocation: CliInvocation): Promise<void> {
   const surveys = await (query
     ? withPodTopologies(invocation, query, (pods) => pods.diagnoseAll(operation.signal))
     : diagnoseAllTopologies(app, operation.signal));
-  for (const note of surveys.flatMap(({ notes }) => notes)) out.warn(note);
-  const discoveryWarning = unfinishedDiscoveryWarning(app.sessions);
+  for (const note of surveys.flatMap(({ interruptedDrillNotes: notes }) => notes)) out.warn(note);
+  const discoveryWarning = unfinishedDiscoveryWarning(app.engineSessions);
   if (discoveryWarning) out.warn(discoveryWarning);
   const rows = surveys.map(({ topology }) => [
     topology.name,
@@ -47,12 +47,13 @@ async function listTopologies(invocation: CliInvocation): Promise<void> {
       : renderForCli(describeShapeCompactly(topology)),
   ]);
   const healthHeadlines = surveys.map(
-    ({ topology, health, conditions }) => `${healthHeadline(health, conditions)}${temporarySuffix(topology)}`,
+    ({ topology, health, failoverConditions: conditions }) =>
+      `${healthHeadline(health, conditions)}${temporarySuffix(topology)}`,
   );
-  out.result(
+  out.printResult(
     surveys.map(({ topology, engine, health }) => ({
       ...toPublicTopology(topology, engine, health, translateForCli),
-      temporary: topology.temporary,
+      temporary: topology.temporaryState,
     })),
     surveys.length === 0
       ? 'There are no topologies. Create one with: redis-topology-lab up --shape sentinel'
@@ -60,5 +61,5 @@ async function listTopologies(invocation: CliInvocation): Promise<void> {
   );
 }
 
-const temporarySuffix = ({ temporary }: TopologySnapshot): string =>
+const temporarySuffix = ({ temporaryState: temporary }: TopologySnapshot): string =>
   temporary ? ` (${renderForCli(temporaryTopologyLabel(temporary))})` : '';

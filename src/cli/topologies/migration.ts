@@ -17,7 +17,7 @@ import { runCliCommandOnTopology } from '../core/find-topology';
 import {
   ACCEPT_LOSS_OPTION,
   addTopologyCommandWithDryRun,
-  collectRepeated,
+  collectRepeatedOption,
   parseWholeNumber,
 } from '../core/options';
 import { printDryRunPlans, withPredictedLossRemark } from '../core/plans';
@@ -42,7 +42,7 @@ export function addCommands(program: Command): void {
   )
     .option('--to <master>', 'the master that receives slots')
     .option('--slots <n>', 'how many', parseWholeNumber)
-    .option('--from <master>', 'take them from this master only; repeatable', collectRepeated)
+    .option('--from <master>', 'take them from this master only; repeatable', collectRepeatedOption)
     .option('--drain <master>', 'move all slots away from this master')
     .action((name: string, { drain, to, slots, from }: ReshardOptions, command: Command) =>
       runReshardCommand(
@@ -67,7 +67,7 @@ function runReshardCommand(command: Command, name: string, request: MigrationReq
     if (invocation.options.dryRun)
       return printDryRunPlans(invocation, {
         ...proposal,
-        remarks: [...proposal.remarks, ...(await proposal.estimate())],
+        remarks: [...proposal.remarks, ...(await proposal.describeEstimate())],
       });
     const { operation, print } = createClientReporter(invocation, topology, command.opts());
     const result = await proposal.run(operation);
@@ -108,7 +108,7 @@ function assertValidReshardOptions(
   if (how === 'move' && missingOptions.length > 0)
     throw new UsageError(text('“reshard” needs {0}', missingOptions.map(({ flag }) => flag).join(' and ')), {
       choices: mastersListSentence(masters),
-      example: exampleArgsOf(command, [...parts, ...missingOptions]),
+      exampleArgs: exampleArgsOf(command, [...parts, ...missingOptions]),
     });
   if (error) throw error;
 }

@@ -47,10 +47,10 @@ export function addCommands(program: Command): void {
             await out
               .showSlowSteps(() => waitUntilUsable(invocation, topology))
               .catch((error: unknown) => {
-                for (const message of [summary, ...remarks]) out.note(renderForCli(message));
+                for (const message of [summary, ...remarks]) out.printNote(renderForCli(message));
                 throw error;
               });
-          out.result(
+          out.printResult(
             { action, nodes, notes: remarks.map(renderForCli) },
             [summary, ...remarks].map(renderForCli),
           );

@@ -28,7 +28,7 @@ export function addCommands(program: Command): void {
         if (options.dryRun)
           return printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
         const { nodes, summary } = await out.showSlowSteps(() => proposal.run(operation));
-        out.result({ nodes }, [
+        out.printResult({ nodes }, [
           renderForCli(summary),
           ...suggestedCommandLines('To end it', 'heal', topology.name),
         ]);
@@ -47,7 +47,7 @@ export function addCommands(program: Command): void {
         const proposal = await proposeHeal(app, topology);
         if (options.dryRun)
           return printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
-        for (const remark of proposal.remarks) out.note(renderForCli(remark));
+        for (const remark of proposal.remarks) out.printNote(renderForCli(remark));
         const { nodes, started, backups, summary, remarks, losses } = await out.showSlowSteps(() =>
           proposal.run(operation),
         );
@@ -56,7 +56,7 @@ export function addCommands(program: Command): void {
         const lossBackupNames = losses.flatMap(({ lostData }) => (lostData && backupNameOf(lostData)) ?? []);
         const mentionsLossBackup = (line: string): boolean =>
           lossBackupNames.some((backup) => line.includes(`“${backup}”`));
-        out.result(
+        out.printResult(
           {
             nodes,
             started,

@@ -4,8 +4,8 @@ import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import {
-  type AdditionInput,
-  proposeAddition,
+  type NodeAdditionInput,
+  proposeNodeAddition,
   proposeNodeRemovals,
   type RemovalProposal,
 } from '../../topologies/scaling/scaling';
@@ -48,8 +48,8 @@ export function addCommands(program: Command): void {
     .action(
       (
         name: string,
-        kind: AdditionInput['kind'],
-        additionOptions: Omit<AdditionInput, 'kind'>,
+        kind: NodeAdditionInput['kind'],
+        additionOptions: Omit<NodeAdditionInput, 'kind'>,
         command: Command,
       ) =>
         runCliCommandOnTopology(command, name, async (invocation, topology) => {
@@ -57,10 +57,10 @@ export function addCommands(program: Command): void {
           if (kind === 'replica' && additionOptions.of === undefined) assertAtMostOneMaster(topology, name);
           const { error } = checkMasterOptions(command, topology, kind === 'replica' ? ['--of'] : [], true);
           if (error) throw error;
-          const proposal = await proposeAddition(app, topology, { ...additionOptions, kind });
+          const proposal = await proposeNodeAddition(app, topology, { ...additionOptions, kind });
           if (options.dryRun) return printDryRunPlans(invocation, proposal);
           const { nodes, summary } = await proposal.run(operation);
-          out.result(
+          out.printResult(
             { added: nodes, summary: renderForCli(summary) },
             [summary, ...proposal.remarks].map(renderForCli),
           );
@@ -99,7 +99,7 @@ function assertAtMostOneMaster(topology: TopologySnapshot, name: string): void {
   if (firstMaster && secondMaster)
     throw new UsageError(text('A new replica needs --of with its master'), {
       choices: mastersListSentence(masters),
-      example: ['add', name, 'replica', '--of', firstMaster.name],
+      exampleArgs: ['add', name, 'replica', '--of', firstMaster.name],
       remedies: ['chooseMaster'],
     });
 }
@@ -117,20 +117,20 @@ async function runOrShowRemovalProposals(
       : undefined;
   if (singleProposal && isConfirmedByYes(invocation)) {
     const { nodes, summary } = await singleProposal.run(operation);
-    out.result({ removed: nodes, summary: renderForCli(summary) }, renderForCli(summary));
+    out.printResult({ removed: nodes, summary: renderForCli(summary) }, renderForCli(summary));
     return true;
   }
-  out.result(
+  out.printResult(
     {
       ways: (singleProposal ? [singleProposal] : proposals).map((one) => ({
-        strategy: one.plan.way,
+        strategy: one.plan.strategy,
         ...confirmationToJson(one),
       })),
     },
     singleProposal
       ? [...confirmationLines(singleProposal), nothingChangedLine(invocation)]
       : [
-          ...proposals.flatMap((one) => [`--strategy ${one.plan.way}`, ...confirmationLines(one), '']),
+          ...proposals.flatMap((one) => [`--strategy ${one.plan.strategy}`, ...confirmationLines(one), '']),
           'Nothing has been changed. To do it, add --yes and one --strategy.',
         ],
   );

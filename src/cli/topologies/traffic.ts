@@ -14,7 +14,7 @@ import {
 import { EXIT_FAILED, EXIT_OK, exitCodeForAbortSignal } from '../core/exit-codes';
 import { createTopologyCommandAction } from '../core/find-topology';
 import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
-import { addTopologyCommandWithDryRun, parseDuration } from '../core/options';
+import { addTopologyCommandWithDryRun, parseDurationMs } from '../core/options';
 import { renderForCli } from '../core/output';
 import { printDryRunPlans } from '../core/plans';
 
@@ -36,7 +36,7 @@ function parseRate(value: string): number {
 }
 
 function parseTrafficDuration(value: string): number {
-  const ms = parseDuration(value);
+  const ms = parseDurationMs(value);
   if (ms > MAX_TIMER_DELAY_MS) throw new InvalidArgumentError('To run for weeks, omit this option.');
   return ms;
 }
@@ -74,10 +74,10 @@ async function removeSampleTraffic(invocation: CliInvocation, topology: Topology
     return printDryRunPlans(invocation, {
       title: text('Remove the sample data from {0}?', topology.name),
       remarks: [],
-      lines: [text('Stop the sample traffic and delete its keys')],
+      stepLines: [text('Stop the sample traffic and delete its keys')],
     });
   const removedKeys = await stopTrafficAndRemoveKeys(invocation.app, topology);
-  invocation.out.result({ removedKeys }, `${renderForCli(describeSampleRemoval(removedKeys))}.`);
+  invocation.out.printResult({ removedKeys }, `${renderForCli(describeSampleRemoval(removedKeys))}.`);
 }
 
 const describeCounts = ({ succeeded, failed }: { succeeded: number; failed: number }): Text =>
@@ -97,7 +97,7 @@ async function sendSampleTraffic(
     return EXIT_OK;
   }
   const trafficRun = await proposal.run(operation);
-  out.note(
+  out.printNote(
     `Sending to ${topology.name}: ${renderForCli(describeTraffic(trafficSettings))}. Press Ctrl-C to stop.`,
   );
   out.stopHeartbeat();
@@ -106,11 +106,11 @@ async function sendSampleTraffic(
   operation.signal.addEventListener('abort', stop);
   const stopTimer = options.for === undefined ? undefined : setTimeout(stop, options.for);
   const progressTimer = setInterval(() => out.step(describeCounts(trafficRun.counts)), PROGRESS_INTERVAL_MS);
-  const { summary, ...result } = await trafficRun.ended.finally(() => {
+  const { summary, ...result } = await trafficRun.whenEnded.finally(() => {
     clearTimeout(stopTimer);
     clearInterval(progressTimer);
   });
-  out.result({ ...trafficSettings, ...result, summary: renderForCli(summary) }, [
+  out.printResult({ ...trafficSettings, ...result, summary: renderForCli(summary) }, [
     `${renderForCli(summary)}.`,
     `${renderForCli(describeCounts(result))}.`,
     ...(result.lastError === undefined ? [] : [`Last error: ${result.lastError}`]),

@@ -82,7 +82,7 @@ function findConflict(
   return {
     rule: 'address-conflict',
     setting: label,
-    what: (names) =>
+    describeForServices: (names) =>
       firstClaimant === member
         ? text('{0} would not start more than once, because only one container can have {1}', names, label)
         : text(
@@ -109,8 +109,8 @@ function findAddressesOutsideSubnet(
       rule: 'address-conflict',
       setting: address,
       // The network may have further subnets. One with a name of its own may exist already.
-      isUncertain: !network.subnet || !network.hasOnePool || name !== `${member.service.project}_${key}`,
-      what: (names) =>
+      isUncertain: !network.subnet || !network.hasOnePool || name !== `${member.service.projectName}_${key}`,
+      describeForServices: (names) =>
         text('{0} would not start, because {1} is not in the subnet of its network', names, address),
       span: spanOfAddress(member, key),
       advice: text('Give the network a subnet that contains the address, under “ipam”.'),

@@ -38,7 +38,7 @@ export interface StableAddress {
   readonly host: string;
   readonly port: number;
   /** The changes that the address needs, such as a shared network or an `ipv4_address`. */
-  readonly changes: readonly ServiceChange[];
+  readonly requiredChanges: readonly ServiceChange[];
 }
 
 /** The topologies of one reading of the files must not choose the same address. */
@@ -61,23 +61,23 @@ class AddressChooser {
   readonly #chosenAddresses: Map<ComposeService, string | undefined>;
 
   constructor(readonly context: StartCheckContext) {
-    const { shape, runningNodes, nodes, data } = context;
+    const { shape, runningNodes, serverMembers: nodes, data } = context;
     const savesAddresses =
       shape === 'cluster'
         ? data.some(nextContainerKeepsClusterConfig)
-        : nodes.some(({ start }) => start.file?.keepsSavedState);
-    this.mustKeepAddresses = context.isLive && savesAddresses;
-    this.#chosenAddresses = context.isLive ? new Map() : chosenAddressesIn(context.setup.machine);
+        : nodes.some(({ start }) => start.configFile?.keepsSavedState);
+    this.mustKeepAddresses = context.hasLiveTopology && savesAddresses;
+    this.#chosenAddresses = context.hasLiveTopology ? new Map() : chosenAddressesIn(context.setup.fileSystem);
     this.#masterHosts = [
       ...new Set(nodes.flatMap(({ start }) => effectiveSetting(start, 'replicaof')?.values[0]?.value ?? [])),
     ];
-    const lookupsBlock = runningNodes.map(({ evidence }) => evidence?.lookup?.blocks);
+    const lookupsBlock = runningNodes.map(({ evidence }) => evidence?.dnsLookup?.wouldBlock);
     const hasLookupBlocked =
       context.hasOrHadFinding('slow-lookups') ||
       (context.hasOrHadFinding('unresolved-name') && context.hasOrHadFinding('tilt'));
     this.doDnsLookupsBlock = shape === 'sentinel' && (hasLookupBlocked || lookupsBlock.includes(true));
     const acceptsHostnames = context.sentinels.some((member) =>
-      isProblemIgnored({ rule: 'hostname-lookup', member }, context.setup, context.live.ignored),
+      isProblemIgnored({ rule: 'hostname-lookup', member }, context.setup, context.liveState.ignoredRules),
     );
     this.avoidsHostnames =
       this.doDnsLookupsBlock || (shape === 'sentinel' && !lookupsBlock.includes(false) && !acceptsHostnames);
@@ -87,7 +87,7 @@ class AddressChooser {
   findStableAddress(
     from: ComposeMember,
     to: ComposeMember,
-    { needsIp = false, avoidsName = this.context.isLive } = {},
+    { needsIp = false, avoidsName = this.context.hasLiveTopology } = {},
   ): StableAddress | undefined {
     const { context } = this;
     const addressesInUse = [from.node ?? [], context.runningNodes].flat().flatMap(connectedPeerAddresses);
@@ -99,30 +99,34 @@ class AddressChooser {
       const { kind, member } = resolveComposeAddress(context, from, host, port);
       return member === to && kind === 'fixed' && (!needsIp || isIpAddress(host));
     });
-    if (stableAddress) return { ...stableAddress, changes: [] };
+    if (stableAddress) return { ...stableAddress, requiredChanges: [] };
     const targetOwner = networkOwnerServiceOf(context, to.service);
     const port = mainPortOf(to);
     if (
       networkOwnerServiceOf(context, from.service) === targetOwner ||
       [from, to].every((one) => isOnHostNetwork(context, one))
     )
-      return { host: '127.0.0.1', port, changes: [] };
+      return { host: '127.0.0.1', port, requiredChanges: [] };
     const joinChanges = this.joinNetworkChanges(from, to);
     const network = joinChanges?.length ? targetOwner.networks[0] : sharedNetworks(context, from, to)[0];
     if (!joinChanges || !network) return undefined;
     if (network.address && !hasUnknownPart(network.address))
-      return { host: network.address, port, changes: joinChanges };
+      return { host: network.address, port, requiredChanges: joinChanges };
     const mustBeIp = needsIp || isOnHostNetwork(context, from) || this.doDnsLookupsBlock;
-    const fixedAddress =
+    const staticAddress =
       mustBeIp || (avoidsName && this.avoidsHostnames)
-        ? this.assignFixedAddress(to, network.name)
+        ? this.assignStaticAddress(to, network.name)
         : undefined;
-    const isManual = fixedAddress?.changes.some((change) => change.isForUser);
-    if (fixedAddress && (mustBeIp || !isManual))
-      return { host: fixedAddress.host, port, changes: [...joinChanges, ...fixedAddress.changes] };
+    const isManual = staticAddress?.requiredChanges.some((change) => change.manualInstruction);
+    if (staticAddress && (mustBeIp || !isManual))
+      return {
+        host: staticAddress.host,
+        port,
+        requiredChanges: [...joinChanges, ...staticAddress.requiredChanges],
+      };
     return mustBeIp || isServiceScaled(to, context.setup)
       ? undefined
-      : { host: targetOwner.name, port, changes: joinChanges };
+      : { host: targetOwner.name, port, requiredChanges: joinChanges };
   }
 
   /** The changes that put `from` on a network of `to`; empty if they share one, and undefined if its project has none. */
@@ -146,7 +150,7 @@ class AddressChooser {
    * Gives a service a fixed address on a network. Undefined if the files do not define that network, or if the service
    * is scaled.
    */
-  assignFixedAddress(member: ComposeMember, networkName: string): Omit<StableAddress, 'port'> | undefined {
+  assignStaticAddress(member: ComposeMember, networkName: string): Omit<StableAddress, 'port'> | undefined {
     const { setup } = this.context;
     const project = setup.projects.find(({ networks }) =>
       networks.some((one) => one.name === networkName && !one.isExternal),
@@ -156,9 +160,9 @@ class AddressChooser {
     // If the nodes save each other's addresses, all get a fixed one. Otherwise two of them could swap at the next start.
     const members = this.mustKeepAddresses ? [member, ...this.context.group.members] : [member];
     const membersWithoutAddress = members.filter((one) =>
-      this.#lacksFixedAddress(networkOwnerServiceOf(this.context, one.service), networkName),
+      this.#lacksStaticAddress(networkOwnerServiceOf(this.context, one.service), networkName),
     );
-    const hasUnknownAddress = hasUnknownPart(subnet) || fixedAddressesIn(setup).some(hasUnknownPart);
+    const hasUnknownAddress = hasUnknownPart(subnet) || staticAddressesIn(setup).some(hasUnknownPart);
     if (!project || !network || !subnet || hasUnknownAddress || isServiceScaled(member, setup))
       return undefined;
     const changes = membersWithoutAddress
@@ -173,7 +177,7 @@ class AddressChooser {
       });
     const host = this.#chosenAddresses.get(networkOwnerServiceOf(this.context, member.service));
     if (!host || !changes.every((change) => change !== undefined)) return undefined;
-    return { host, changes: [...this.#subnetChanges(project, network, subnet), ...changes] };
+    return { host, requiredChanges: [...this.#subnetChanges(project, network, subnet), ...changes] };
   }
 
   /**
@@ -182,7 +186,7 @@ class AddressChooser {
    * Docker, Podman and Kubernetes, and differs between projects. Undefined if the files rely on the present subnet.
    */
   #pickSubnet({ name }: ComposeNetwork): string | undefined {
-    const { setup, live } = this.context;
+    const { setup, liveState: live } = this.context;
     const liveNetwork = live.networks.get(name);
     if (liveNetwork && isSubnetReliedOn(this.context, liveNetwork.subnet, liveNetwork.gateway))
       return undefined;
@@ -202,22 +206,22 @@ class AddressChooser {
     return undefined;
   }
 
-  #lacksFixedAddress({ networks }: ComposeService, networkName: string): boolean {
+  #lacksStaticAddress({ networks }: ComposeService, networkName: string): boolean {
     return networks.some(({ name, address }) => name === networkName && address === undefined);
   }
 
   /** The engine assigns addresses from the bottom of a subnet, and does not spare those of services that start later. */
   #pickAddress({ node }: ComposeMember, { name, range }: ComposeNetwork, subnet: string): string | undefined {
-    const liveNetwork = this.context.live.networks.get(name);
+    const liveNetwork = this.context.liveState.networks.get(name);
     const currentAddress = [
       ...(node?.evidence?.container?.networks ?? []).map(({ address }) => address),
-      ...(node?.addresses ?? []).map((address) => address.slice(0, address.lastIndexOf(':'))),
+      ...(node?.otherAddresses ?? []).map((address) => address.slice(0, address.lastIndexOf(':'))),
     ].find((address) => isInSubnet(address, subnet));
     if (this.mustKeepAddresses && currentAddress) return currentAddress;
     const takenAddresses = [
       ...(liveNetwork?.addressesInUse ?? []),
       ...this.#chosenAddresses.values(),
-      ...fixedAddressesIn(this.context.setup),
+      ...staticAddressesIn(this.context.setup),
     ];
     const size = Math.min(2 ** (32 - Number(subnet.split('/')[1])), 256);
     const addressAt = createSubnetAddressLookup(subnet, liveNetwork?.gateway ?? '');
@@ -230,10 +234,10 @@ class AddressChooser {
   /** The engine takes fixed addresses only on a network whose subnet is given. */
   #subnetChanges(project: ComposeProject, network: ComposeNetwork, subnet: string): ServiceChange[] {
     const [service] = project.services;
-    const gateway = this.context.live.networks.get(network.name)?.gateway ?? '';
+    const gateway = this.context.liveState.networks.get(network.name)?.gateway ?? '';
     const hasServicesWithDynamicAddress = this.context.setup.members.some(
       ({ service: other }) =>
-        this.#lacksFixedAddress(other, network.name) && !this.#chosenAddresses.has(other),
+        this.#lacksStaticAddress(other, network.name) && !this.#chosenAddresses.has(other),
     );
     const needsRange =
       this.mustKeepAddresses &&
@@ -251,18 +255,27 @@ class AddressChooser {
         )
       : undefined;
     if (!network.subnet)
-      return [{ kind: 'key', service, isTop: true, path, value: [{ subnet }], isForUser: manualReason }];
+      return [
+        {
+          kind: 'key',
+          service,
+          isTopLevel: true,
+          path,
+          value: [{ subnet }],
+          manualInstruction: manualReason,
+        },
+      ];
     return Object.entries(range).map(([key, value]) => ({
       kind: 'key',
       service,
-      isTop: true,
+      isTopLevel: true,
       path: [...path, String(network.pool), key],
       value,
     }));
   }
 }
 
-const fixedAddressesIn = memoizeByObject(({ projects }: ComposeSetup): readonly string[] =>
+const staticAddressesIn = memoizeByObject(({ projects }: ComposeSetup): readonly string[] =>
   projects
     .flatMap(allServicesOfProject)
     .flatMap(({ networks }) => networks.flatMap(({ address }) => address ?? [])),
@@ -275,7 +288,11 @@ const subnetsOverlap = (a: string, b: string): boolean =>
   isInSubnet(a.split('/')[0] ?? '', b) || isInSubnet(b.split('/')[0] ?? '', a);
 
 /** Whether the files name an address in a subnet, apart from the links between nodes, which are checked and corrected. */
-function isSubnetReliedOn({ setup, nodes }: StartCheckContext, subnet: string, gateway: string): boolean {
+function isSubnetReliedOn(
+  { setup, serverMembers: nodes }: StartCheckContext,
+  subnet: string,
+  gateway: string,
+): boolean {
   const directives = nodes.flatMap(({ start }) => start.directives);
   const valuesIn = (lines: typeof directives) =>
     lines.flatMap(({ words }) => words.map(({ value }) => value));

@@ -27,7 +27,7 @@ import {
 export interface NodeAddressSetting {
   readonly member: ServerMember;
   readonly name: string;
-  readonly written: EffectiveSetting;
+  readonly setting: EffectiveSetting;
   readonly port: number;
   readonly target: ComposeMember;
 }
@@ -49,16 +49,16 @@ function announcedAddressOf(
   return {
     member,
     name: `${prefix}-ip`,
-    written: setting,
+    setting,
     port: Number(portSetting?.text) || mainPortOf(member),
     target: member,
   };
 }
 
 export const announcedHost = (member: ServerMember, context: StartCheckContext): string | undefined =>
-  announcedAddressOf(member, context)?.written.text;
+  announcedAddressOf(member, context)?.setting.text;
 
-const hostOf = ({ written: setting }: NodeAddressSetting): string => setting.values[0]?.value ?? '';
+const hostOf = ({ setting }: NodeAddressSetting): string => setting.values[0]?.value ?? '';
 
 const publishedPorts = (context: StartCheckContext, member: ComposeMember): number[] =>
   portMappingsOf(context, member).flatMap(({ published }) => published ?? []);
@@ -73,12 +73,12 @@ function isMachineAddress(context: StartCheckContext, addressSetting: NodeAddres
   if (!listeningPortsOf(target).includes(port)) return true;
   // With 6379:6379, a link to 192.168.1.5:6379 could use the master's service name instead.
   // So we take that IP for the machine's only if a node announces it, for example with `replica-announce-ip`.
-  const announcers = context.nodes.filter((one) => announcedHost(one, context) === host);
+  const announcers = context.serverMembers.filter((one) => announcedHost(one, context) === host);
   // Containers cannot share an address of their network.
   const isShared = new Set(announcers.map(({ service }) => networkOwnerServiceOf(context, service))).size > 1;
   const subnets = [
     ...composeNetworksIn(context.setup).flatMap(({ subnet }) => subnet ?? []),
-    ...[...context.live.networks.values()].map(({ subnet }) => subnet),
+    ...[...context.liveState.networks.values()].map(({ subnet }) => subnet),
   ];
   return (
     announcers.length > 0 &&
@@ -105,9 +105,11 @@ const firstConnectingMemberOf = (
  * is accepted: it may reach the machine in a way that we do not see.
  */
 const hasProblemsOrIsNotLive = (context: StartCheckContext, { node }: ComposeMember): boolean =>
-  !context.isLive ||
-  [...context.live.findings, ...context.live.repaired].some(({ severity }) => severity !== 'info') ||
-  (context.live.runs.get(node?.id ?? '')?.repaired.length ?? 0) > 0;
+  !context.hasLiveTopology ||
+  [...context.liveState.findings, ...context.liveState.repairedFindings].some(
+    ({ severity }) => severity !== 'info',
+  ) ||
+  (context.liveState.runFactsByNodeId.get(node?.id ?? '')?.repairedSettings.length ?? 0) > 0;
 
 /** Whether an address is meant to be this machine's, although the machine does not have it. */
 export function isWrongMachineAddress(
@@ -125,7 +127,8 @@ export function isWrongMachineAddress(
   const isReached = kind === 'unknown' || member?.service === addressSetting.target.service;
   return (
     !isReached &&
-    (isLocalhost(hostOf(addressSetting)) || context.nodes.some((one) => hasProblemsOrIsNotLive(context, one)))
+    (isLocalhost(hostOf(addressSetting)) ||
+      context.serverMembers.some((one) => hasProblemsOrIsNotLive(context, one)))
   );
 }
 
@@ -144,10 +147,10 @@ export function wrongMachineAddressProblem(
   context: StartCheckContext,
   addressSetting: NodeAddressSetting,
 ): ComposeProblemDetails {
-  const { member, name, written: setting } = addressSetting;
+  const { member, name, setting } = addressSetting;
   const host = hostOf(addressSetting);
-  const gateways = [...context.live.networks.values()].map(({ gateway }) => gateway);
-  const candidateInterfaces = context.live.hostInterfaces.filter(
+  const gateways = [...context.liveState.networks.values()].map(({ gateway }) => gateway);
+  const candidateInterfaces = context.liveState.hostInterfaces.filter(
     ({ address, subnet }) =>
       isIpAddress(host) &&
       !isLocalhost(host) &&
@@ -164,27 +167,27 @@ export function wrongMachineAddressProblem(
     // A default, as in `${HOST_IP:-127.0.0.1}`, is there to be replaced by the address of each machine.
     isUncertain:
       !isHostDecidedByFiles(context, member, host) ||
-      (!context.isLive && setting.values[0]?.chars[0]?.unset !== undefined),
-    what: (names) =>
+      (!context.hasLiveTopology && setting.values[0]?.chars[0]?.unsetVariableName !== undefined),
+    describeForServices: (names) =>
       text('{0} would use {1} for this machine, where the other containers cannot reach it', names, host),
     span,
     // Without servers, nothing shows that the nodes run on this machine.
     changes:
-      newAddress === undefined || !context.isLive
+      newAddress === undefined || !context.hasLiveTopology
         ? []
         : [createSettingChange(member, name, [newAddress, ...remainingValues])],
     advice: text(
       'Set {0} to an address of this machine that both the containers and your clients can reach.',
       label,
     ),
-    causes: [...ANNOUNCE_FINDINGS, 'monitorMaster', 'sentinel-wrong-address'],
+    causedFindingKinds: [...ANNOUNCE_FINDINGS, 'monitorMaster', 'sentinel-wrong-address'],
   };
 }
 
 export function announcementProblems(context: StartCheckContext): ComposeProblem[] {
   // Without sentinels, nobody connects to the address that a replica announces.
   if (context.shape === 'replication') return [];
-  const problems = checkEachMember(context.nodes, (member) => checkAnnouncement(context, member));
+  const problems = checkEachMember(context.serverMembers, (member) => checkAnnouncement(context, member));
   if (context.shape !== 'sentinel') return problems;
   // Say one of two replicas announces a wrong address: the other can still be promoted.
   // So the problem is certain only if all replicas, or all sentinels, announce an address
@@ -225,9 +228,9 @@ function checkAnnouncement(
 /** Cluster nodes that announce the machine's address reach each other's bus through it too. */
 function checkBusPortPublished(
   context: StartCheckContext,
-  { member, written: setting }: NodeAddressSetting,
+  { member, setting }: NodeAddressSetting,
 ): ComposeProblemDetails | undefined {
-  if (context.shape !== 'cluster' || context.isLive || context.data.length < 2) return undefined;
+  if (context.shape !== 'cluster' || context.hasLiveTopology || context.data.length < 2) return undefined;
   const busPort = busPortOf(member);
   const announcedBusPort = Number(effectiveSettingText(member, 'cluster-announce-bus-port')) || busPort;
   const { ports } = networkOwnerServiceOf(context, member.service);
@@ -236,7 +239,8 @@ function checkBusPortPublished(
   return {
     rule: 'announce-address',
     isUncertain: true,
-    what: (names) => text('{0} would announce a port for the cluster bus that is not published', names),
+    describeForServices: (names) =>
+      text('{0} would announce a port for the cluster bus that is not published', names),
     span: setting.span,
     advice: text(
       'Add “{0}” to its ports. Other machines must not reach that port.',
@@ -275,7 +279,7 @@ function checkAnnouncementToSentinels(
   const prefix = announceSettingPrefix(member, context);
   const portSetting = effectiveSetting(member.start, `${prefix}-port`);
   const connectingMember = context.sentinels.find((one) => one !== member);
-  const setting = effectiveSetting(member.start, `${prefix}-ip`) ? addressSetting?.written : portSetting;
+  const setting = effectiveSetting(member.start, `${prefix}-ip`) ? addressSetting?.setting : portSetting;
   if (!connectingMember || !setting?.isKnown) return undefined;
   const announcedPort = Number(portSetting?.text) || mainPortOf(member);
   const host = addressSetting ? hostOf(addressSetting) : '';
@@ -296,14 +300,14 @@ function checkAnnouncementToSentinels(
   return {
     rule: 'announce-address',
     isUncertain,
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would announce the wrong address {1} to the sentinels', names, `${host}:${announcedPort}`),
     span: setting.span,
     changes:
       (addressSetting && announcedPortChanges(context, addressSetting)) ??
-      (isUncertain && !context.isLive ? [] : removalChanges),
+      (isUncertain && !context.hasLiveTopology ? [] : removalChanges),
     advice: reachableAddressAdvice(),
-    causes: ANNOUNCE_FINDINGS,
+    causedFindingKinds: ANNOUNCE_FINDINGS,
   };
 }
 
@@ -313,8 +317,9 @@ function checkAnnouncementToCluster(
   addressSetting: NodeAddressSetting,
 ): ComposeProblemDetails | undefined {
   const connectingMember = firstConnectingMemberOf(addressSetting, context);
-  if (!connectingMember || (context.isLive && isClusterFormed(addressSetting.member))) return undefined;
-  const { member, written: setting, port } = addressSetting;
+  if (!connectingMember || (context.hasLiveTopology && isClusterFormed(addressSetting.member)))
+    return undefined;
+  const { member, setting, port } = addressSetting;
   const { kind, member: reachedMember } = resolveComposeAddress(
     context,
     connectingMember,
@@ -328,15 +333,15 @@ function checkAnnouncementToCluster(
   return {
     rule: 'announce-address',
     isUncertain,
-    what: (serviceNames) =>
+    describeForServices: (serviceNames) =>
       text('{0} would announce “{1}”, where the other nodes would not find them', serviceNames, setting.text),
     span: setting.span,
     changes:
-      isUncertain && !context.isLive
+      isUncertain && !context.hasLiveTopology
         ? []
         : settingSuffixes.map((name) => createSettingChange(member, `cluster-announce-${name}`)),
     advice: reachableAddressAdvice(),
-    causes: ['cluster-never-created'],
+    causedFindingKinds: ['cluster-never-created'],
   };
 }
 
@@ -344,4 +349,4 @@ const reachableAddressAdvice = (): Text =>
   text('Announce an address at which the other nodes can reach it, or remove the setting.');
 
 export const isClusterFormed = ({ node }: ComposeMember): boolean =>
-  node?.answer.kind !== 'data' || (node.answer.cluster?.slotsAssigned ?? 0) > 0;
+  node?.pollResult.kind !== 'data' || (node.pollResult.cluster?.slotsAssigned ?? 0) > 0;

@@ -23,7 +23,7 @@ export interface LiveTopologyState {
   readonly topology: TopologySnapshot | undefined;
   readonly findings: readonly Finding[];
   /** The findings that a repair has just removed. Some leave no other trace. */
-  readonly repaired: readonly Finding[];
+  readonly repairedFindings: readonly Finding[];
   /** The subnets that the projects' networks have now, by name. */
   readonly networks: ReadonlyMap<
     string,
@@ -32,13 +32,13 @@ export interface LiveTopologyState {
   /** The network interfaces of the machine on which the engine runs. */
   readonly hostInterfaces: readonly HostInterface[];
   /** By node id, for the servers that respond. */
-  readonly runs: ReadonlyMap<string, ServerRunFacts>;
+  readonly runFactsByNodeId: ReadonlyMap<string, ServerRunFacts>;
   /** Whether the engine defines `host.docker.internal`. */
   readonly hasDockerHostAlias: boolean;
   /** Whether Compose has read the files too. */
   readonly isConfirmedByCompose: boolean;
   /** The rules whose problems the user accepts everywhere. */
-  readonly ignored?: readonly string[] | undefined;
+  readonly ignoredRules?: readonly string[] | undefined;
   /** Hashes a password as the servers' evidence does, so that the two can be compared. */
   readonly hashPassword: (password: string) => string | undefined;
 }
@@ -50,10 +50,10 @@ export interface LiveTopologyState {
 export const stateWithoutServers = (hostInterfaces: readonly HostInterface[]): LiveTopologyState => ({
   topology: undefined,
   findings: [],
-  repaired: [],
+  repairedFindings: [],
   networks: new Map(),
   hostInterfaces,
-  runs: new Map(),
+  runFactsByNodeId: new Map(),
   hasDockerHostAlias: true,
   isConfirmedByCompose: true,
   hashPassword: () => undefined,
@@ -80,7 +80,7 @@ export interface HostInterface {
 /** The facts that a server's container gives about its present run. */
 export interface ServerRunFacts {
   /** The names of the settings that our repairs have changed since the server started. */
-  readonly repaired: readonly string[];
+  readonly repairedSettings: readonly string[];
   /** The settings that were changed on mere advice, which is no reason to change the files of a working project. */
   readonly advisedSettings: readonly string[];
   /** False if the container has been restarted, or if that is unknown. */
@@ -108,37 +108,37 @@ export const composeProblemKey = ({
   member: { service },
   setting = '',
 }: Pick<ComposeProblem, 'rule' | 'member' | 'setting'>): string =>
-  `${rule} ${service.project} ${service.name} ${setting}`;
+  `${rule} ${service.projectName} ${service.name} ${setting}`;
 
 export class StartCheckContext {
   /** The topology's nodes whose settings are known. */
-  readonly nodes: readonly ServerMember[];
+  readonly serverMembers: readonly ServerMember[];
   readonly data: readonly ServerMember[];
   readonly sentinels: readonly ServerMember[];
   /** The master that clients use now. */
   readonly currentMaster: ComposeMember | undefined;
   readonly shape: ComposeTopologyGroup['shape'];
   /** Whether running servers add their evidence; false if only the files are checked. */
-  readonly isLive: boolean;
-  /** The nodes as they are now; empty unless `isLive`. */
+  readonly hasLiveTopology: boolean;
+  /** The nodes as they are now; empty unless `hasLiveTopology`. */
   readonly runningNodes: readonly NodeSnapshot[];
   /** The questions that a check could not decide. */
-  readonly unchecked: Text[] = [];
+  readonly notChecked: Text[] = [];
   /** The differences between a running server and its files, where nothing tells which is right. */
-  readonly differences: Text[] = [];
+  readonly runtimeDifferences: Text[] = [];
 
   constructor(
     readonly setup: ComposeSetup,
-    readonly live: LiveTopologyState,
+    readonly liveState: LiveTopologyState,
     readonly group: ComposeTopologyGroup,
   ) {
     this.shape = group.shape;
-    this.isLive = live.topology !== undefined;
-    this.runningNodes = live.topology?.nodes ?? [];
-    this.nodes = group.members.filter(isServerMember);
-    this.data = this.nodes.filter(({ start }) => !start.isSentinel);
-    this.sentinels = this.nodes.filter(({ start }) => start.isSentinel);
-    this.currentMaster = this.memberOf(live.topology && authoritativeMaster(live.topology));
+    this.hasLiveTopology = liveState.topology !== undefined;
+    this.runningNodes = liveState.topology?.nodes ?? [];
+    this.serverMembers = group.members.filter(isServerMember);
+    this.data = this.serverMembers.filter(({ start }) => !start.isSentinel);
+    this.sentinels = this.serverMembers.filter(({ start }) => start.isSentinel);
+    this.currentMaster = this.memberOf(liveState.topology && authoritativeMaster(liveState.topology));
   }
 
   memberOf(node: NodeSnapshot | undefined): ComposeMember | undefined {
@@ -147,35 +147,41 @@ export class StartCheckContext {
 
   /** The node that a running replica follows. */
   upstreamOf({ node }: ComposeMember): ComposeMember | undefined {
-    return node && this.live.topology && this.memberOf(masterOf(node, this.live.topology));
+    return node && this.liveState.topology && this.memberOf(masterOf(node, this.liveState.topology));
   }
 
   /** The findings about a node that show that it does not work. */
   seriousFindingsOf({ node }: ComposeMember): Finding[] {
-    return this.live.findings.filter(
+    return this.liveState.findings.filter(
       ({ severity, nodes }) => severity !== 'info' && nodes.includes(node?.id ?? ''),
     );
   }
 
   /** Whether a finding of one of these rules or repairs is there, or was just repaired. */
   hasOrHadFinding(...kinds: readonly (RuleId | RepairKind)[]): boolean {
-    return [...this.live.findings, ...this.live.repaired].some((finding) => isFindingOfKind(finding, kinds));
+    return [...this.liveState.findings, ...this.liveState.repairedFindings].some((finding) =>
+      isFindingOfKind(finding, kinds),
+    );
   }
 
   /** Whether a repair of ours has changed one of these settings on a node's running server. */
   wasSettingRepaired({ node }: ComposeMember, ...names: readonly string[]): boolean {
-    return this.live.runs.get(node?.id ?? '')?.repaired.some((name) => names.includes(name)) === true;
+    return (
+      this.liveState.runFactsByNodeId
+        .get(node?.id ?? '')
+        ?.repairedSettings.some((name) => names.includes(name)) === true
+    );
   }
 
   wasSettingChangedOnAdvice({ node }: ComposeMember, name: string): boolean {
-    return this.live.runs.get(node?.id ?? '')?.advisedSettings.includes(name) === true;
+    return this.liveState.runFactsByNodeId.get(node?.id ?? '')?.advisedSettings.includes(name) === true;
   }
 
   /** Whether a shell keeps the stop signal from a running server, which is then killed before it can save. */
   isKilledAtStop({ node, start }: ServerMember): boolean {
-    const server = node?.answer.kind === 'data' ? node.answer.server : undefined;
-    if (!node || !server || server.appendOnlyFile || (server.processId ?? 1) === 1) return false;
-    const parent = this.live.runs.get(node.id)?.parentProcess;
+    const server = node?.pollResult.kind === 'data' ? node.pollResult.server : undefined;
+    if (!node || !server || server.isAofEnabled || (server.processId ?? 1) === 1) return false;
+    const parent = this.liveState.runFactsByNodeId.get(node.id)?.parentProcess;
     return parent === undefined ? start.isBehindShell === true : /^(ba|da|a)?sh$|\.sh$/.test(parent);
   }
 
@@ -185,7 +191,7 @@ export class StartCheckContext {
    */
   supports({ node, baseImage }: ComposeMember, capability: ServerCapability): boolean {
     const [version = versionInImageTag(baseImage)] = [node, ...this.runningNodes].flatMap((one) =>
-      one && 'server' in one.answer ? (serverVersionOf(one.answer.server) ?? []) : [],
+      one && 'server' in one.pollResult ? (serverVersionOf(one.pollResult.server) ?? []) : [],
     );
     return !serverLacks(version, capability);
   }
@@ -194,24 +200,24 @@ export class StartCheckContext {
   toComposeSecret({ value, chars }: TracedWord): ComposeSecret {
     const spans = editableSpansOf(chars);
     const references = spans
-      .map(({ file, start, end }) => this.setup.machine.read(file)?.slice(start, end) ?? '')
+      .map(({ file, start, end }) => this.setup.fileSystem.read(file)?.slice(start, end) ?? '')
       .filter((source) => /^\$+(?:\w+|\{[^}]*\})$/.test(source) && source !== value);
-    const isInFile = spans.length > 0 && !chars.some(({ unset }) => unset);
+    const isInFile = spans.length > 0 && !chars.some(({ unsetVariableName: unset }) => unset);
     return {
       value,
-      forms: [...references, ...(isInFile ? [value.replaceAll('$', '$$$$'), value] : [])],
+      spellings: [...references, ...(isInFile ? [value.replaceAll('$', '$$$$'), value] : [])],
       variable: references.length > 0 ? chars[0]?.variable : undefined,
     };
   }
 
   /** Whether a node has the present master's data, and goes on getting it. */
   isInSync({ node }: ComposeMember): boolean {
-    const { topology } = this.live;
+    const { topology } = this.liveState;
     for (let current = node, hops = 0; topology && current && hops < topology.nodes.length; hops++) {
       if (current.id === this.currentMaster?.node?.id) return true;
-      const replication = current.answer.kind === 'data' ? current.answer.replication : undefined;
+      const replication = current.pollResult.kind === 'data' ? current.pollResult.replication : undefined;
       current =
-        replication?.role === 'replica' && replication.link === 'up'
+        replication?.role === 'replica' && replication.linkStatus === 'up'
           ? masterOf(current, topology)
           : undefined;
     }
@@ -231,8 +237,8 @@ export class StartCheckContext {
       return false;
     const isMerelyBehind =
       masterNode &&
-      memberNode.answer.kind === 'data' &&
-      memberNode.answer.replication.role === 'replica' &&
+      memberNode.pollResult.kind === 'data' &&
+      memberNode.pollResult.replication.role === 'replica' &&
       shareReplicationHistory(memberNode, masterNode);
     return (
       !masterNode || !(hasAllKeysOf(masterNode, memberNode) || (isMerelyBehind && keyCountOf(masterNode) > 0))
@@ -240,17 +246,20 @@ export class StartCheckContext {
   }
 }
 
-export const isFindingOfKind = ({ rule, remedy, withheld }: Finding, kinds: readonly string[]): boolean =>
+export const isFindingOfKind = (
+  { rule, remedy, repairOnRequest: withheld }: Finding,
+  kinds: readonly string[],
+): boolean =>
   [rule, remedy.kind === 'action' && remedy.repair.kind, withheld?.kind].some(
     (kind) => kind && kinds.includes(kind),
   );
 
 export const isMemberResponding = ({ node }: ComposeMember): boolean =>
-  node?.answer.kind === 'data' || node?.answer.kind === 'sentinel';
+  node?.pollResult.kind === 'data' || node?.pollResult.kind === 'sentinel';
 
 /** The access rules of the running server; undefined if it does not report them. */
 export const authRulesOf = ({ node }: ComposeMember): ServerAuthRules | undefined =>
-  node?.evidence?.access ?? node?.evidence?.config?.access;
+  node?.evidence?.authRules ?? node?.evidence?.config?.authRules;
 
 /** Where the first value of a setting is defined, and what it is called there: by its variable, if it has one. */
 export function valueDefinitionOf(

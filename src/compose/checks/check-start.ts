@@ -51,23 +51,23 @@ import { runtimeSettingProblems } from './settings';
 import { sharedDataFileProblems } from './shared-files';
 import { startCommandProblems } from './start-problems';
 import { undefinedReferenceProblems } from './undefined-references';
-import { withoutGuessedProblems } from './unset-variables';
+import { withoutProblemsFromUnsetVariables } from './unset-variables';
 
 export interface StartCheckResult {
   readonly groups: readonly ComposeTopologyGroup[];
   /** Who would be master, whom the sentinels would monitor, and what would be kept. */
-  readonly outlook: readonly Text[];
+  readonly predictions: readonly Text[];
   readonly problems: readonly ComposeProblem[];
   /** The problems that the user has accepted, by an option or a comment. */
   readonly ignoredProblems: readonly ComposeProblem[];
-  readonly unchecked: readonly Text[];
-  readonly differences: readonly Text[];
+  readonly notChecked: readonly Text[];
+  readonly runtimeDifferences: readonly Text[];
   /**
    * The problems that a patch must not bring about: lost data, a project that does not start, or a server that is open
    * to strangers.
    */
   readonly harmfulProblems: readonly ComposeProblem[];
-  readonly dataKeeping: readonly DataRetention[];
+  readonly dataRetention: readonly DataRetention[];
 }
 
 /**
@@ -89,7 +89,9 @@ export function checkNextStart(
     checks.flatMap(({ problems }) => problems),
     (one) => (live.topology ? one : `${composeProblemKey(one)} ${one.span?.start}`),
   );
-  const ignoredProblems = new Set(allProblems.filter((one) => isProblemIgnored(one, setup, live.ignored)));
+  const ignoredProblems = new Set(
+    allProblems.filter((one) => isProblemIgnored(one, setup, live.ignoredRules)),
+  );
   // Other apparent problems of such a service may follow from the invisible character, and a fix for them would be a
   // guess.
   const garbledMembers = new Set(
@@ -101,19 +103,19 @@ export function checkNextStart(
     one.rule === 'invisible-character' || !garbledMembers.has(one.member);
   return {
     groups,
-    outlook: checks.flatMap(({ outlook }) => outlook),
+    predictions: checks.flatMap(({ predictions: outlook }) => outlook),
     // Such characters are corrected first, because other edits would copy them.
     problems: allProblems
       .filter((one) => !ignoredProblems.has(one) && isReported(one))
       .sort((a, b) => Number(b.rule === 'invisible-character') - Number(a.rule === 'invisible-character')),
     ignoredProblems: [...ignoredProblems],
-    unchecked:
+    notChecked:
       groups.length > 0
-        ? checks.flatMap(({ unchecked }) => unchecked)
+        ? checks.flatMap(({ notChecked: unchecked }) => unchecked)
         : describeUnreadSingleServer(setup, live),
-    differences: checks.flatMap(({ differences }) => differences),
+    runtimeDifferences: checks.flatMap(({ runtimeDifferences: differences }) => differences),
     harmfulProblems: checks.flatMap(({ harmfulProblems }) => harmfulProblems),
-    dataKeeping: checks.flatMap(({ dataKeeping }) => dataKeeping),
+    dataRetention: checks.flatMap(({ dataRetention: dataKeeping }) => dataKeeping),
   };
 }
 
@@ -133,7 +135,7 @@ function checkGroup(
   context: StartCheckContext,
   misreadSettings: MisreadSettings,
 ): Omit<StartCheckResult, 'ignoredProblems' | 'groups'> {
-  const { live } = context;
+  const { liveState: live } = context;
   const roles = context.shape === 'cluster' ? undefined : predictRoles(context);
   const shapeCheck = roles
     ? {
@@ -149,7 +151,7 @@ function checkGroup(
   // Running servers have their ports, networks and permissions already, so some checks are for files alone.
   const checkFilesOnly = (
     ...checks: ((context: StartCheckContext) => ComposeProblem[])[]
-  ): ComposeProblem[] => (context.isLive ? [] : checks.flatMap((check) => check(context)));
+  ): ComposeProblem[] => (context.hasLiveTopology ? [] : checks.flatMap((check) => check(context)));
   const startProblems = [
     ...invisibleCharacterProblems(context),
     ...startCommandProblems(context),
@@ -166,31 +168,31 @@ function checkGroup(
     ...checkFilesOnly(dockerHostAliasProblems, filePermissionProblems),
   ];
   const rawProblems = [...startProblems, ...(context.shape === 'none' ? [] : topologyProblems())];
-  const problems = withoutGuessedProblems(
+  const problems = withoutProblemsFromUnsetVariables(
     context,
     rawProblems.map((one) =>
       LINT_RULE_INFO[one.rule].severity === 'warning' ? { ...one, isUncertain: true } : one,
     ),
   );
   return {
-    outlook: [...shapeCheck.outlook, ...describePredictedDataAndAddresses(context)],
+    predictions: [...shapeCheck.outlook, ...describePredictedDataAndAddresses(context)],
     problems,
     harmfulProblems: [
       ...problems.filter((one) => (one.losesData && !one.isUncertain) || one.blocksStart),
       ...exposedServerProblems(context),
     ],
-    dataKeeping: context.setup.members.flatMap((member) => dataRetentionOf(member, context, roles) ?? []),
-    differences: context.differences,
-    unchecked: [
+    dataRetention: context.setup.members.flatMap((member) => dataRetentionOf(member, context, roles) ?? []),
+    runtimeDifferences: context.runtimeDifferences,
+    notChecked: [
       ...describeUnreadNodes(context, misreadSettings, problems),
-      ...(context.isLive ? [] : describeRuntimeUnknowns(context)),
-      ...context.unchecked,
+      ...(context.hasLiveTopology ? [] : describeRuntimeUnknowns(context)),
+      ...context.notChecked,
       ...(live.isConfirmedByCompose ? [] : [UNCHECKED_WITHOUT_COMPOSE_MESSAGE]),
     ],
   };
 }
 
-function describePredictedRoles({ links, predictedMaster }: NextStartRoles): Text[] {
+function describePredictedRoles({ masterLinks: links, predictedMaster }: NextStartRoles): Text[] {
   const monitorLinks = links.filter(({ member, destination }) => member.start.isSentinel && destination);
   const targetOf = ({ destination, address }: (typeof links)[number]) =>
     destination?.member ? serviceNameOf(destination.member) : address;
@@ -214,9 +216,9 @@ function dataRetentionOf(
   roles: NextStartRoles | undefined,
 ): DataRetention | undefined {
   const { node, service } = member;
-  if (node?.answer.kind !== 'data') return undefined;
+  if (node?.pollResult.kind !== 'data') return undefined;
   return {
-    project: service.project,
+    project: service.projectName,
     service: service.name,
     isMaster: roles?.predictedMaster ? roles.predictedMaster === member : observedRole(node) === 'master',
     keys: keyCountOf(node),
@@ -250,7 +252,7 @@ const aofProblems = ({ data }: StartCheckContext): ComposeProblem[] =>
   checkEachMember(data.filter(isMasterWithKeys).filter(lacksConfiguredAofFile), (member) => ({
     rule: 'data-loss',
     setting: 'appendonly',
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would start empty: with “appendonly yes” it ignores the RDB file, and there is no AOF yet',
         names,
@@ -268,7 +270,7 @@ function describePredictedDataAndAddresses(context: StartCheckContext): Text[] {
   const losingData = context.data.filter(
     (one) => !nextContainerKeepsKeys(one) && !lacksConfiguredAofFile(one),
   );
-  const withDynamicAddress = context.nodes.filter(({ service }) =>
+  const withDynamicAddress = context.serverMembers.filter(({ service }) =>
     networkOwnerServiceOf(context, service).networks.some(({ address }) => !address),
   );
   return [
@@ -286,14 +288,14 @@ function describePredictedDataAndAddresses(context: StartCheckContext): Text[] {
     ...(withDynamicAddress.length > 0
       ? [text('{0} may get other IP addresses.', joinServiceNames(withDynamicAddress))]
       : []),
-    ...(withDynamicAddress.length === 0 && context.nodes.length > 0
+    ...(withDynamicAddress.length === 0 && context.serverMembers.length > 0
       ? [text('The addresses would stay the same.')]
       : []),
   ];
 }
 
 /** Lists the questions that only running servers could answer. */
-function describeRuntimeUnknowns({ nodes, shape, group }: StartCheckContext): Text[] {
+function describeRuntimeUnknowns({ serverMembers: nodes, shape, group }: StartCheckContext): Text[] {
   const scripts = shape === 'none' ? group.setupHelpers.filter(({ start }) => start.kind === 'script') : [];
   const scriptUnknowns = scripts.map((member) =>
     text('what {0} does to the servers (a script decides)', serviceNameOf(member)),
@@ -301,8 +303,8 @@ function describeRuntimeUnknowns({ nodes, shape, group }: StartCheckContext): Te
   const nodeUnknowns = nodes.flatMap((member) => {
     const { start, service } = member;
     const monitorsNothing =
-      start.isSentinel && start.file && directivesNamed(start, 'sentinel monitor').length === 0;
-    const { file } = start;
+      start.isSentinel && start.configFile && directivesNamed(start, 'sentinel monitor').length === 0;
+    const { configFile: file } = start;
     const isRewritten =
       file && start.command && (file.mount ? start.isSentinel && file.keepsSavedState : true);
     const keepsRewrittenFile = isRewritten && isPathPersistent(service, file.path);

@@ -90,7 +90,7 @@ function busProtectionProblem(
     serverSupports(version, 'clusterBusProtectedMode') &&
     member.start.command !== undefined &&
     findKnownImageByName(member.baseImage)?.family !== 'stack';
-  if (!hasRefusedPlaintextBus && (context.isLive || !tagProtectsBus)) return undefined;
+  if (!hasRefusedPlaintextBus && (context.hasLiveTopology || !tagProtectsBus)) return undefined;
   const isCertain =
     hasRefusedPlaintextBus ||
     version?.isFloating === false ||
@@ -103,7 +103,7 @@ function busProtectionProblem(
   return {
     rule: 'cluster-bus-protection',
     isUncertain: !isCertain,
-    what: (names) =>
+    describeForServices: (names) =>
       isCertain
         ? text('{0} would exit, because Redis 8.12 and later refuse to open a cluster bus without TLS', names)
         : text(
@@ -120,7 +120,7 @@ function busProtectionProblem(
           DISABLE_BUS_PROTECTION_LINE,
         )
       : text('Name a version in the tag. From 8.12 on, also set “{0}”.', DISABLE_BUS_PROTECTION_LINE),
-    causes: ['exited', 'restarting'],
+    causedFindingKinds: ['exited', 'restarting'],
   };
 }
 
@@ -143,9 +143,10 @@ function networkProblems(context: StartCheckContext): ComposeProblem[] {
   );
   return checkEachMember(isolatedMembers, (member) => ({
     rule: 'no-shared-network',
-    what: (names) => text('{0} would share no network with {1}', names, serviceNameOf(bestConnected)),
+    describeForServices: (names) =>
+      text('{0} would share no network with {1}', names, serviceNameOf(bestConnected)),
     changes: addressChooserOf(context).joinNetworkChanges(member, bestConnected) ?? [],
-    causes: ['joinNetwork'],
+    causedFindingKinds: ['joinNetwork'],
   }));
 }
 
@@ -155,7 +156,7 @@ function unstableAddressProblem(
   member: ServerMember,
 ): ComposeProblemDetails | undefined {
   const peer = context.data.find((one) => one !== member);
-  const { variables } = member.start;
+  const { bitnamiVariables: variables } = member.start;
   // Bitnami's script corrects the addresses at each start.
   const isCorrectedByImageScript =
     variables &&
@@ -164,7 +165,7 @@ function unstableAddressProblem(
   const [network] = peer && !isOnHostNetwork(context, member) ? sharedNetworks(context, peer, member) : [];
   const self = member.node && myselfEntryOf(member.node);
   const announcedIp = effectiveSettingText(member, 'cluster-announce-ip');
-  const isAnnounced = context.isLive
+  const isAnnounced = context.hasLiveTopology
     ? peer &&
       self &&
       announcedIp === self.ip &&
@@ -172,45 +173,49 @@ function unstableAddressProblem(
     : announcedIp !== undefined;
   if (!network || network.address || isCorrectedByImageScript || isAnnounced) return undefined;
   const manualReason =
-    !context.isLive && context.data.some((one) => mayHaveSavedState(one, context))
+    !context.hasLiveTopology && context.data.some((one) => mayHaveSavedState(one, context))
       ? text(
           'Nodes that have formed their cluster already would not find each other at new addresses. After “down” and “up”, use {0} once.',
           userActionTitle('repair'),
         )
       : undefined;
-  const changes = addressChooserOf(context).assignFixedAddress(member, network.name)?.changes ?? [];
+  const changes = addressChooserOf(context).assignStaticAddress(member, network.name)?.requiredChanges ?? [];
   return {
     rule: 'unstable-address',
     isUncertain: true,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} may get other addresses than those in nodes.conf, where the nodes would not find each other',
         names,
       ),
-    changes: manualReason ? changes.map((one) => ({ ...one, isForUser: manualReason })) : changes,
+    changes: manualReason ? changes.map((one) => ({ ...one, manualInstruction: manualReason })) : changes,
     advice: text('Give each node a fixed address (“ipv4_address” in Compose).'),
-    causes: ['drifted-address'],
+    causedFindingKinds: ['drifted-address'],
   };
 }
 
 /** Only an engine could look into a volume. */
-function mayHaveSavedState(member: ServerMember, { setup: { machine } }: StartCheckContext): boolean {
+function mayHaveSavedState(
+  member: ServerMember,
+  { setup: { fileSystem: machine } }: StartCheckContext,
+): boolean {
   const path = clusterConfigPath(member);
   const mount = serviceMountAt(member.service, path);
   if (!mount || mount.kind === 'fresh') return false;
-  return mount.kind === 'volume' || machine.kindOf?.(bindSourceOf(mount, path, machine)) !== 'absent';
+  return mount.kind === 'volume' || machine.pathKindOf?.(bindSourceOf(mount, path, machine)) !== 'absent';
 }
 
 const lostClusterStateProblem = (member: ServerMember): ComposeProblemDetails => ({
   rule: 'cluster-state-lost',
   isUncertain: member.node === undefined,
-  what: (names) => text('{0} would start as a new node, which is not part of the cluster', names),
+  describeForServices: (names) =>
+    text('{0} would start as a new node, which is not part of the cluster', names),
   losesData: isMasterWithKeys(member),
   advice: text('Mount a volume at {0}.', serverDataFolder(member)),
 });
 
 const emptyMasterProblem = (): ComposeProblemDetails => ({
   rule: 'data-loss',
-  what: (names) => text('{0} would start as master without any keys', names),
+  describeForServices: (names) => text('{0} would start as master without any keys', names),
   losesData: true,
 });

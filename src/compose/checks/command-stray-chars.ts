@@ -78,8 +78,8 @@ export function strayCharsInCommand(code: string): StrayInvisibleChar[] {
     else if (/^["']/.test(token)) {
       const quotedText = token.slice(1, -1);
       if (isQuotedScriptOrConfig(quotedText, previousWord, isInEchoCommand))
-        for (const { start, end, text } of strayCharsInCommand(quotedText))
-          strayChars.push({ start: offset + 1 + start, end: offset + 1 + end, text });
+        for (const { start, end, newText: text } of strayCharsInCommand(quotedText))
+          strayChars.push({ start: offset + 1 + start, end: offset + 1 + end, newText: text });
       wordsUntilValue = Math.max(0, wordsUntilValue - 1);
     } else {
       previousWord = token;
@@ -104,6 +104,6 @@ function strayCharsInRun(code: string, offset: number, run: string): StrayInvisi
   const separatesWords = neighbors.every((char) => /\S/.test(char)) && [...run].some(isInvisibleSpace);
   return strayCharsIn(run, offset).map((strayChar, i) => ({
     ...strayChar,
-    text: separatesWords && i === 0 ? ' ' : '',
+    newText: separatesWords && i === 0 ? ' ' : '',
   }));
 }

@@ -1,11 +1,11 @@
 import type { ProgramLaunch } from '../../core/startup/analyze-container-start';
 import { type SourceSpan, sourceSpanOf, type TracedWord } from '../../core/startup/traced';
-import type { ServiceStart } from '../read/service-start';
+import type { ServiceStartup } from '../read/service-start';
 import type { ComposeMember } from '../setup';
 import type { StartCheckContext } from './check-context';
 
 export interface ClusterCreator extends ComposeMember {
-  readonly start: Extract<ServiceStart, { kind: 'creator' }>;
+  readonly start: Extract<ServiceStartup, { kind: 'creator' }>;
 }
 
 export const isClusterCreator = (member: ComposeMember): member is ClusterCreator =>

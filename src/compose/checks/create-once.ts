@@ -33,9 +33,9 @@ export const clusterPasswordWord = ({ data: [first] }: StartCheckContext) =>
   first && effectiveSetting(first.start, 'requirepass')?.values[0];
 
 /** Finds a cluster that no service creates, and adds a service that runs `redis-cli --cluster create`. */
-export function missingCreatorProblems(context: StartCheckContext): ComposeProblem[] {
+export function missingClusterCreatorProblems(context: StartCheckContext): ComposeProblem[] {
   const [member] = context.data;
-  if (!member || (context.isLive && context.data.length < 3)) return [];
+  if (!member || (context.hasLiveTopology && context.data.length < 3)) return [];
   const { service } = member;
   const masterCount = context.data.filter(({ node }) => node && myselfEntryOf(node)?.slots.length).length;
   const replicasPerMaster = Math.floor(context.data.length / (masterCount || 3)) - 1;
@@ -46,7 +46,7 @@ export function missingCreatorProblems(context: StartCheckContext): ComposeProbl
   );
   const password = clusterPasswordWord(context);
   const [passwordSpelling] = password
-    ? context.toComposeSecret(password).forms.filter((form) => !form.startsWith('$$'))
+    ? context.toComposeSecret(password).spellings.filter((form) => !form.startsWith('$$'))
     : [];
   const canAddCreator =
     context.supports(member, 'cliCluster') &&
@@ -55,11 +55,13 @@ export function missingCreatorProblems(context: StartCheckContext): ComposeProbl
     !member.node?.tls &&
     !effectiveSetting(member.start, 'tls-port') &&
     // With only the files to go by, we assume three masters with equally many replicas: 6 nodes fit, but 7 do not.
-    (context.isLive || context.data.length % 3 === 0 || isSingleNode) &&
+    (context.hasLiveTopology || context.data.length % 3 === 0 || isSingleNode) &&
     (!password || passwordSpelling);
   const client =
-    (member.node?.answer.kind === 'data' ? member.node.answer.server : versionInImageTag(member.baseImage))
-      ?.product === 'valkey'
+    (member.node?.pollResult.kind === 'data'
+      ? member.node.pollResult.server
+      : versionInImageTag(member.baseImage)
+    )?.product === 'valkey'
       ? 'valkey-cli'
       : 'redis-cli';
   const build = service.definitions.map((map) => yamlNodeAt(map, 'build')).findLast(Boolean);
@@ -73,7 +75,9 @@ export function missingCreatorProblems(context: StartCheckContext): ComposeProbl
       ? { image: service.image || (member.container?.imageName ?? '') }
       : { build: toPlainYaml(build) }),
     depends_on: [
-      ...new Set(context.data.filter((one) => one.service.project === service.project).map(serviceNameOf)),
+      ...new Set(
+        context.data.filter((one) => one.service.projectName === service.projectName).map(serviceNameOf),
+      ),
     ],
     restart: RETRY_RESTART_POLICY,
     ...(service.profiles.length > 0 && { profiles: service.profiles }),
@@ -88,7 +92,7 @@ export function missingCreatorProblems(context: StartCheckContext): ComposeProbl
   const addServiceChange: ServiceChange = {
     kind: 'key',
     service,
-    isTop: true,
+    isTopLevel: true,
     path: ['services', 'create-cluster'],
     value: creatorDefinition,
   };
@@ -96,10 +100,13 @@ export function missingCreatorProblems(context: StartCheckContext): ComposeProbl
     rule: 'cluster-not-created',
     // Many owners run the command by hand.
     isUncertain: true,
-    what: () => text('The nodes would start without a cluster, because nothing in the project creates one'),
-    changes: canAddCreator ? [...addresses.flatMap((one) => one?.changes ?? []), addServiceChange] : [],
+    describeForServices: () =>
+      text('The nodes would start without a cluster, because nothing in the project creates one'),
+    changes: canAddCreator
+      ? [...addresses.flatMap((one) => one?.requiredChanges ?? []), addServiceChange]
+      : [],
     advice: text('Add a service that runs “redis-cli --cluster create”.'),
-    causes: ['cluster-never-created'],
+    causedFindingKinds: ['cluster-never-created'],
   });
 }
 
@@ -107,7 +114,7 @@ export function missingCreatorProblems(context: StartCheckContext): ComposeProbl
  * A service that creates a cluster runs again at each start. Its failure then does no harm, unless something waits for its
  * success or it is restarted without end.
  */
-export function creatorSecondStartProblem(
+export function clusterCreatorRerunProblem(
   context: StartCheckContext,
   member: ClusterCreator,
 ): ComposeProblemDetails | undefined {
@@ -122,7 +129,7 @@ export function creatorSecondStartProblem(
   return {
     rule: 'cluster-create-again',
     isUncertain: waitingMembers.length === 0,
-    what: (names) =>
+    describeForServices: (names) =>
       waitingMembers.length > 0
         ? text(
             '{0} would fail once the nodes have saved their cluster, so {1} would not start',
@@ -171,5 +178,5 @@ function acceptExistingClusterChanges({ contentOf }: ComposeSetup, member: Clust
     `${words.map(formatShellWord).join(' ')} || ${formatClusterTest(formatShellWord)}`,
   ];
   const key = service.entrypoint ? 'entrypoint' : 'command';
-  return [{ kind: 'key', service, path: [key], value, replacesStart: true }];
+  return [{ kind: 'key', service, path: [key], value, replacesStartCommand: true }];
 }

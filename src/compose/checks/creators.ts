@@ -29,9 +29,9 @@ import {
   parseNodeAddress,
 } from './create-command';
 import {
+  clusterCreatorRerunProblem,
   clusterPasswordWord,
-  creatorSecondStartProblem,
-  missingCreatorProblems,
+  missingClusterCreatorProblems,
   RETRY_RESTART_POLICY,
 } from './create-once';
 import { isClusterEnabledMember, isSetupHelper } from './groups';
@@ -52,18 +52,18 @@ export function checkClusterCreation(
   isClusterSaved: boolean,
 ): { outlook: Text[]; problems: ComposeProblem[] } {
   const { members, setupHelpers } = context.group;
-  const clusterExists = context.isLive && isClusterSaved;
+  const clusterExists = context.hasLiveTopology && isClusterSaved;
   // A node whose settings are unknown may well remember its cluster, and a creation would then fail.
   const hasUnreadNode = members.some((one) => !isServerMember(one));
-  const creator = hasUnreadNode && context.isLive ? undefined : setupHelpers.find(isClusterCreator);
+  const creator = hasUnreadNode && context.hasLiveTopology ? undefined : setupHelpers.find(isClusterCreator);
   if (creator) {
     const problems = toMemberProblems(creator, [
       ...creatorProblems(context, creator, isClusterSaved),
-      isClusterSaved ? creatorSecondStartProblem(context, creator) : undefined,
+      isClusterSaved ? clusterCreatorRerunProblem(context, creator) : undefined,
     ]);
     const mayFailAgain = !clusterExists && hasFailedWithSameArgs(creator, creator.start.launch);
     if (mayFailAgain)
-      context.unchecked.push(
+      context.notChecked.push(
         text('whether {0} would succeed (it failed the last time)', serviceNameOf(creator)),
       );
     return {
@@ -72,13 +72,14 @@ export function checkClusterCreation(
     };
   }
   const bitnamiCreator = context.data.find(isBitnamiClusterCreator);
-  if (bitnamiCreator && !context.isLive)
+  if (bitnamiCreator && !context.hasLiveTopology)
     return {
       outlook: [],
       problems: toMemberProblems(bitnamiCreator, bitnamiCreationProblems(context, bitnamiCreator)),
     };
   const scripts = setupHelpers.filter(
-    ({ service }) => /cluster|init|creat|setup|trib|join|conf/i.test(service.name) || !context.isLive,
+    ({ service }) =>
+      /cluster|init|creat|setup|trib|join|conf/i.test(service.name) || !context.hasLiveTopology,
   );
   const mayBeCreatedByScript =
     hasUnreadNode ||
@@ -92,11 +93,11 @@ export function checkClusterCreation(
       ),
     ) ||
     setupHelpers.some(
-      ({ start }) => start.kind === 'script' && start.fault && start.fault.kind !== 'replacedMount',
+      ({ start }) => start.kind === 'script' && start.mistake && start.mistake.kind !== 'replacedMount',
     ) ||
     bitnamiCreator !== undefined;
   const hasBrokenScript = setupHelpers.some(
-    ({ start }) => start.kind === 'script' && start.fault?.kind === 'lineBreak',
+    ({ start }) => start.kind === 'script' && start.mistake?.kind === 'lineBreak',
   );
   if (clusterExists || hasBrokenScript) return { outlook: [], problems: [] };
   // A profile may create the cluster, or add the rest of its nodes.
@@ -106,13 +107,13 @@ export function checkClusterCreation(
   );
   if (!mayBeCreatedByScript && dependsOnProfiles) {
     if (!context.setup.inactiveMembers?.some(isClusterCreator))
-      context.unchecked.push(
+      context.notChecked.push(
         text('whether the cluster would be created ({0})', text('that depends on the profiles')),
       );
     return { outlook: [], problems: [] };
   }
-  if (!mayBeCreatedByScript) return { outlook: [], problems: missingCreatorProblems(context) };
-  context.unchecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
+  if (!mayBeCreatedByScript) return { outlook: [], problems: missingClusterCreatorProblems(context) };
+  context.notChecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
   return { outlook: [], problems: hasUnreadNode ? [] : checkEachMember(scripts, failedScriptProblem) };
 }
 
@@ -126,21 +127,21 @@ function failedScriptProblem(member: ComposeMember): ComposeProblemDetails | und
     return undefined;
   return {
     rule: 'cluster-create-failed',
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} has failed with exit code {1}, so a cluster that is formed in another way lasts only until “down”',
         names,
         container.exitCode ?? 0,
       ),
     advice: text('“docker compose logs {0}” shows its error. Correct its script.', serviceNameOf(member)),
-    causes: CREATION_FINDINGS,
+    causedFindingKinds: CREATION_FINDINGS,
   };
 }
 
 /** Whether the service that creates the cluster has already failed with the arguments that it has now. */
 function hasFailedWithSameArgs({ container, service }: ComposeMember, { words }: ProgramLaunch): boolean {
   if (!container?.exitCode) return false;
-  const { entrypoint, cmd, env } = container.created;
+  const { entrypoint, cmd, env } = container.createdWith;
   const previousCommand = [...entrypoint, ...cmd].join(' ');
   const hasNewLogin =
     service.environment.has('REDISCLI_AUTH') && !env.some((one) => one.startsWith('REDISCLI_AUTH='));
@@ -154,11 +155,11 @@ function creatorProblems(
 ): ComposeProblemDetails[] {
   const { service } = member;
   const { launch } = member.start;
-  const { words, input } = launch;
-  const commonDetails = { span: clusterCreateWordSpan(member), causes: CREATION_FINDINGS };
+  const { words, stdin: input } = launch;
+  const commonDetails = { span: clusterCreateWordSpan(member), causedFindingKinds: CREATION_FINDINGS };
   const hasOption = (...options: string[]) => words.some(({ value }) => options.includes(value));
   if (!words.every(isFullyKnownWord)) {
-    context.unchecked.push(text('whether the cluster would be created ({0})', whyValueUnknown(words)));
+    context.notChecked.push(text('whether the cluster would be created ({0})', whyValueUnknown(words)));
     return [];
   }
   if (words.some(({ value }) => /^:\d+$/.test(value)))
@@ -166,7 +167,7 @@ function creatorProblems(
       {
         ...commonDetails,
         rule: 'missing-value',
-        what: (names) => text('{0} would be given addresses without a host', names),
+        describeForServices: (names) => text('{0} would be given addresses without a host', names),
         advice: text('A variable may be empty. Set it, or use the names of the services.'),
       },
     ];
@@ -176,7 +177,7 @@ function creatorProblems(
   const duplicateWord = nodeAddressWords(launch).find(
     (word, i, addressWords) => addressWords.findIndex(({ value }) => value === word.value) < i,
   );
-  if (duplicateWord && !context.isLive && problems.length === 0)
+  if (duplicateWord && !context.hasLiveTopology && problems.length === 0)
     problems.push({
       ...commonDetails,
       rule: 'cluster-create-nodes',
@@ -184,7 +185,7 @@ function creatorProblems(
       // A node that is named twice as a replica does no harm.
       isUncertain: true,
       span: duplicateWord.spanWithQuotes,
-      what: (names) => text('{0} names the node {1} twice', names, duplicateWord.value),
+      describeForServices: (names) => text('{0} names the node {1} twice', names, duplicateWord.value),
     });
   const replicas = String(clusterReplicasOption(launch));
   const tooFewProblem = tooFewNodesProblem(
@@ -193,7 +194,7 @@ function creatorProblems(
     clusterReplicasOption(launch),
     (value) =>
       words.filter((one) => one.value === replicas).length === 1
-        ? [{ kind: 'argument', service, value, replaces: replicas }]
+        ? [{ kind: 'argument', service, value, replacedArgument: replicas }]
         : [],
   );
   if (tooFewProblem) problems.push({ ...tooFewProblem, ...commonDetails });
@@ -207,7 +208,7 @@ function creatorProblems(
       ...commonDetails,
       rule: 'cluster-create-prompt',
       isUncertain: service.resolvedValues.has('stdin_open') || input !== undefined,
-      what: (names) => text('{0} would wait for somebody to type “yes”', names),
+      describeForServices: (names) => text('{0} would wait for somebody to type “yes”', names),
       changes: [{ kind: 'argument', service, value: '--cluster-yes' }],
     });
   const loginProblem = hasOption('-a', '--pass', '-u', '--askpass')
@@ -228,7 +229,8 @@ function creatorProblems(
       ...commonDetails,
       rule: 'cluster-create-login',
       span: givenPassword.spanWithQuotes,
-      what: (names) => text('{0} would be unable to log in to {1}', names, joinServiceNames(context.data)),
+      describeForServices: (names) =>
+        text('{0} would be unable to log in to {1}', names, joinServiceNames(context.data)),
       advice: text('Give it the password that the nodes require.'),
     });
   const startsEarlyProblem = earlyStartProblem(context, member, isClusterSaved, problems.length > 0);
@@ -249,7 +251,7 @@ function tooFewNodesProblem(
     setting: 'cluster-replicas',
     // Recent versions of valkey-cli make do with fewer masters.
     isUncertain: member.baseImage.includes('valkey') && nodeCount > 0,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would be given {1} nodes, but needs {2} for three masters and their replicas',
         names,
@@ -258,7 +260,7 @@ function tooFewNodesProblem(
       ),
     changes: nodeCount >= 3 ? changeReplicas(String(Math.floor(nodeCount / 3) - 1)) : [],
     advice: text('Add nodes, or lower “--cluster-replicas”.'),
-    causes: CREATION_FINDINGS,
+    causedFindingKinds: CREATION_FINDINGS,
   };
 }
 
@@ -273,9 +275,10 @@ function missingLoginProblem(
   if (!password || !isFullyKnownWord(password) || hasVariable) return undefined;
   return {
     rule: 'cluster-create-login',
-    what: (names) => text('{0} would be unable to log in to {1}', names, joinServiceNames(context.data)),
+    describeForServices: (names) =>
+      text('{0} would be unable to log in to {1}', names, joinServiceNames(context.data)),
     changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.toComposeSecret(password) }],
-    causes: CREATION_FINDINGS,
+    causedFindingKinds: CREATION_FINDINGS,
   };
 }
 
@@ -292,12 +295,12 @@ function wrongNodeAddressProblem(
     rule: 'cluster-create-nodes',
     setting: `node ${position + 1}`,
     span: editableSpansOf(word.chars)[0],
-    causes: CREATION_FINDINGS,
+    causedFindingKinds: CREATION_FINDINGS,
   } as const;
   if (reachedMember && isServerMember(reachedMember) && !isClusterEnabledMember(reachedMember))
     return {
       ...commonDetails,
-      what: (names) =>
+      describeForServices: (names) =>
         text('{0} would find {1} without “cluster-enabled yes”', names, serviceNameOf(reachedMember)),
     };
   const busProblem =
@@ -313,7 +316,9 @@ function wrongNodeAddressProblem(
   // Say the command lists six addresses, but the file has three nodes.
   // Some may be on another machine, so we do not guess which service an address means.
   const isGuess =
-    isUncertain && !context.isLive && nodeAddressWords(member.start.launch).length !== context.data.length;
+    isUncertain &&
+    !context.hasLiveTopology &&
+    nodeAddressWords(member.start.launch).length !== context.data.length;
   const address =
     intendedMember && !isGuess
       ? addressChooserOf(context).findStableAddress(member, intendedMember, { needsIp })
@@ -322,7 +327,7 @@ function wrongNodeAddressProblem(
   return {
     ...commonDetails,
     isUncertain,
-    what: (names) =>
+    describeForServices: (names) =>
       kind === 'name'
         ? text(
             '{0} would fail, because before Redis 7 a cluster can be created only with IP addresses',
@@ -330,7 +335,10 @@ function wrongNodeAddressProblem(
           )
         : text('{0} would not find all nodes at the addresses that it is given', names),
     changes: address
-      ? [...address.changes, { kind: 'argument', service: member.service, value, replaces: word.value }]
+      ? [
+          ...address.requiredChanges,
+          { kind: 'argument', service: member.service, value, replacedArgument: word.value },
+        ]
       : [],
     advice:
       intendedMember &&
@@ -348,7 +356,7 @@ function wrongBusPortProblem(
   member: ClusterCreator,
   word: TracedWord,
   firstNode: ServerMember,
-): Pick<ComposeProblemDetails, 'what' | 'changes' | 'advice'> | undefined {
+): Pick<ComposeProblemDetails, 'describeForServices' | 'changes' | 'advice'> | undefined {
   const [host, port, busPort] = ['ip', 'port', 'bus-port'].map((name) =>
     effectiveSettingText(firstNode, `cluster-announce-${name}`),
   );
@@ -367,14 +375,14 @@ function wrongBusPortProblem(
     host !== undefined &&
     resolveComposeAddress(context, member, host, Number(port ?? mainPortOf(firstNode))).member === firstNode;
   return {
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would wait without end, because the nodes would look for {1} at its own address, but on its announced bus port',
         names,
         serviceNameOf(firstNode),
       ),
     changes: isAnnouncedAddressReachable
-      ? [{ kind: 'argument', service: member.service, value, replaces: word.value }]
+      ? [{ kind: 'argument', service: member.service, value, replacedArgument: word.value }]
       : [],
     advice: text('Give it the addresses that the nodes announce.'),
   };
@@ -393,32 +401,33 @@ function earlyStartProblem(
   const commonDetails = {
     rule: 'cluster-create-early',
     span: clusterCreateWordSpan(member),
-    causes: CREATION_FINDINGS,
+    causedFindingKinds: CREATION_FINDINGS,
   } as const;
-  if (context.isLive) {
+  if (context.hasLiveTopology) {
     const hasFailed = (container?.exitCode ?? 0) !== 0 && !isClusterSaved;
     if (!hasFailed || (hasOtherCause && service.resolvedValues.has('depends_on'))) return undefined;
     return {
       ...commonDetails,
-      what: (names) => text('{0} has failed, and would not try again once the nodes are up', names),
+      describeForServices: (names) =>
+        text('{0} has failed, and would not try again once the nodes are up', names),
       changes: [{ kind: 'key', service, path: ['restart'], value: RETRY_RESTART_POLICY }],
     };
   }
   if (start.launch.isAfterWait || service.dependsOn.size > 0 || service.profiles.length > 0) return undefined;
   return {
     ...commonDetails,
-    what: (names) => text('{0} may start before the nodes, and would not try again', names),
+    describeForServices: (names) => text('{0} may start before the nodes, and would not try again', names),
     changes: [{ kind: 'key', service, path: ['depends_on'], value: context.data.map(serviceNameOf) }],
   };
 }
 
 /** One node of Bitnami's cluster image creates the cluster from its variables (run.sh, librediscluster.sh). */
 const isBitnamiClusterCreator = ({ start }: ServerMember): boolean =>
-  /^(yes|true|1)$/i.test(start.variables?.value('CLUSTER_CREATOR') ?? '');
+  /^(yes|true|1)$/i.test(start.bitnamiVariables?.value('CLUSTER_CREATOR') ?? '');
 
 function bitnamiCreationProblems(context: StartCheckContext, member: ServerMember): ComposeProblemDetails[] {
   const { service } = member;
-  const { variables } = member.start;
+  const { bitnamiVariables: variables } = member.start;
   if (!variables) return [];
   const fullName = (name: string): string => bitnamiVariableName(variables.image, name);
   const nodes = variables
@@ -432,10 +441,11 @@ function bitnamiCreationProblems(context: StartCheckContext, member: ServerMembe
     return {
       rule: 'cluster-create-nodes',
       isUncertain: !isHostDecidedByFiles(context, member, host),
-      what: (names) => text('{0} would not find all nodes at the addresses that it is given', names),
+      describeForServices: (names) =>
+        text('{0} would not find all nodes at the addresses that it is given', names),
       span,
       advice: text('In {0}, name each service, with its port if that is another one.', fullName('NODES')),
-      causes: CREATION_FINDINGS,
+      causedFindingKinds: CREATION_FINDINGS,
     };
   });
   const replicas = Number(variables.value('CLUSTER_REPLICAS') || 1);

@@ -30,7 +30,9 @@ type DefinitionCheck = (
 ) => ComposeProblemDetails | undefined;
 
 export const serviceDefinitionProblems = (context: StartCheckContext): ComposeProblem[] =>
-  DEFINITION_CHECKS.flatMap((check) => checkEachMember(context.nodes, (member) => check(member, context)));
+  DEFINITION_CHECKS.flatMap((check) =>
+    checkEachMember(context.serverMembers, (member) => check(member, context)),
+  );
 
 const checkDaemonize: DefinitionCheck = (member) => {
   const setting = effectiveSetting(member.start, 'daemonize');
@@ -41,16 +43,16 @@ const checkDaemonize: DefinitionCheck = (member) => {
   if (setting?.text.toLowerCase() !== 'yes' || !endsContainer) return undefined;
   return {
     rule: 'daemonize',
-    what: (names) => text('{0} would go into the background, which ends a container', names),
+    describeForServices: (names) => text('{0} would go into the background, which ends a container', names),
     span: setting.span,
     changes: [createSettingChange(member, 'daemonize', ['no'])],
-    causes: ['exited', 'restarting'],
+    causedFindingKinds: ['exited', 'restarting'],
   };
 };
 
 /** A sentinel saves by replacing its file, which it cannot do with a mount. */
 const checkSentinelFileWritable: DefinitionCheck = (member, context) => {
-  const { isSentinel, file, command } = member.start;
+  const { isSentinel, configFile: file, command } = member.start;
   if (
     !isSentinel ||
     !command ||
@@ -62,7 +64,7 @@ const checkSentinelFileWritable: DefinitionCheck = (member, context) => {
   return {
     rule: 'sentinel-file',
     isUncertain: !exits,
-    what: (names) => {
+    describeForServices: (names) => {
       if (exits)
         return text('{0} would exit, because a sentinel must be able to write its configuration file', names);
       if (mayBeDeniedConfigWrite(context, member)) return describeUnwritableMountedFile(names);
@@ -73,7 +75,7 @@ const checkSentinelFileWritable: DefinitionCheck = (member, context) => {
     },
     span: file.mount.span,
     changes: [{ kind: 'copyFile', service: member.service }],
-    causes: ['unwritable-file', 'exited', 'restarting'],
+    causedFindingKinds: ['unwritable-file', 'exited', 'restarting'],
   };
 };
 
@@ -101,7 +103,7 @@ const checkMasterNames: DefinitionCheck = (member) => {
     return undefined;
   return {
     rule: 'sentinel-master-name',
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would exit, because a setting names the master “{1}” instead of “{2}”',
         names,
@@ -118,7 +120,7 @@ const checkMasterNames: DefinitionCheck = (member) => {
           : [createSettingChange(member, `sentinel ${name} ${monitoredNames[0]}`, values)];
       return [...renameChanges, createSettingChange(member, settingNameOfDirective(line))];
     }),
-    causes: ['exited', 'restarting', 'unmonitored-name'],
+    causedFindingKinds: ['exited', 'restarting', 'unmonitored-name'],
   };
 };
 
@@ -130,10 +132,10 @@ const checkDuplicateSentinelId: DefinitionCheck = (member, { sentinels, setup })
   if (!setting?.isKnown || !sentinels.some(hasSameId)) return undefined;
   return {
     rule: 'sentinel-myid',
-    what: (names) => text('{0} would start with the id of another sentinel', names),
+    describeForServices: (names) => text('{0} would start with the id of another sentinel', names),
     span: setting.span,
     changes: [createSettingChange(member, 'sentinel myid')],
-    causes: ['same-sentinel-id'],
+    causedFindingKinds: ['same-sentinel-id'],
   };
 };
 
@@ -157,51 +159,53 @@ const checkSentinelKnownNodes: DefinitionCheck = (member, context) => {
       ),
     }));
   // A sentinel that is not running finds the others again by itself.
-  const isSaved = context.isLive && member.start.file?.keepsSavedState === true;
+  const isSaved = context.hasLiveTopology && member.start.configFile?.keepsSavedState === true;
   const [firstStale, ...otherStale] = knownNodes.filter(
     ({ destination }) =>
       destination.kind === 'assigned' || (!isSaved && !destination.member && destination.kind !== 'unknown'),
   );
   if (!firstStale) return undefined;
   const savedMember = firstStale.destination.member;
-  const fixedAddress =
+  const staticAddress =
     isSaved && savedMember
-      ? addressChooserOf(context).assignFixedAddress(
+      ? addressChooserOf(context).assignStaticAddress(
           savedMember,
           sharedNetworks(context, member, savedMember)[0]?.name ?? '',
         )
       : undefined;
   return {
     rule: 'sentinel-known-nodes',
-    what: (serviceNames) =>
+    describeForServices: (serviceNames) =>
       text(
         '{0} would look for replicas and sentinels at addresses that they may no longer have',
         serviceNames,
       ),
     span: sourceSpanOf(firstStale.line.words[3]?.chars ?? []),
     changes: isSaved
-      ? (fixedAddress?.changes ?? [])
+      ? (staticAddress?.requiredChanges ?? [])
       : [firstStale, ...otherStale].map(({ line }) =>
           createSettingChange(member, settingNameOfDirective(line)),
         ),
     advice: text('Give each node a fixed address (“ipv4_address” in Compose).'),
-    causes: ['stale-replicas', 'stale-sentinels'],
+    causedFindingKinds: ['stale-replicas', 'stale-sentinels'],
   };
 };
 
 const checkDuplicateModules: DefinitionCheck = (member) => {
-  const paths = (member.node?.evidence?.modules?.lines ?? []).map((line) => line.trim().split(/\s+/)[1]);
-  const lines = member.start.file?.mount
+  const paths = (member.node?.evidence?.duplicateModules?.lines ?? []).map(
+    (line) => line.trim().split(/\s+/)[1],
+  );
+  const lines = member.start.configFile?.mount
     ? paths.flatMap((path) => directivesNamed(member.start, `loadmodule ${path}`))
     : [];
   if (!lines[0]) return undefined;
   return {
     rule: 'duplicate-module',
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would exit, because the configuration file and the image load the same module', names),
     span: sourceSpanOf(lines[0].words[1]?.chars ?? []),
     changes: lines.map((line) => createSettingChange(member, settingNameOfDirective(line))),
-    causes: ['modules-twice'],
+    causedFindingKinds: ['modules-twice'],
   };
 };
 
@@ -221,13 +225,14 @@ const checkVolumeAddedByRepair: DefinitionCheck = (member) => {
   return {
     rule: 'data-loss',
     setting: 'volumes',
-    what: (names) => text('{0} would start without the volume to which the data was moved', names),
+    describeForServices: (names) =>
+      text('{0} would start without the volume to which the data was moved', names),
     losesData: true,
     changes: [
       {
         kind: 'key',
         service,
-        isTop: true,
+        isTopLevel: true,
         path: ['volumes', key],
         value: { name: volume.source, external: true },
       },
@@ -252,7 +257,7 @@ const checkPortPublishedByRepair: DefinitionCheck = (member, context) => {
   return {
     rule: 'runtime-change',
     setting: 'ports',
-    what: (names) => text('{0} would no longer be published on this machine', names),
+    describeForServices: (names) => text('{0} would no longer be published on this machine', names),
     changes: [{ kind: 'item', service, key: 'ports', value: `127.0.0.1:${node.port}:${node.port}` }],
   };
 };
@@ -264,7 +269,7 @@ const checkStopSignal: DefinitionCheck = (member, context) => {
     return undefined;
   return {
     rule: 'stop-signal',
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would lose the writes since the last snapshot, because a shell keeps the stop signal from the server',
         names,
@@ -285,7 +290,7 @@ const checkDependencyCycle: DefinitionCheck = (member, context) => {
   if (!master || !span) return undefined;
   return {
     rule: 'dependency-cycle',
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} and {1} would wait for each other, unless the “depends_on” between them is reversed',
         names,
@@ -307,7 +312,7 @@ function findHealthDependency(
     if (name === target.name && condition === 'service_healthy') return span;
     if (visitedNames.has(name)) continue;
     visitedNames.add(name);
-    const dependency = findMemberOfService(context.setup, { project: dependent.project, name });
+    const dependency = findMemberOfService(context.setup, { projectName: dependent.projectName, name });
     const dependencySpan =
       dependency && findHealthDependency(context, dependency.service, target, visitedNames);
     if (dependencySpan) return dependencySpan;

@@ -12,14 +12,14 @@ import { configuredMasterLinksIn } from './links';
 import { isOnHostNetwork, networkOwnerServiceOf, portMappingsOf } from './resolve-address';
 
 export const exposureProblems = (context: StartCheckContext): ComposeProblem[] =>
-  checkEachMember(context.nodes, (member) => [
+  checkEachMember(context.serverMembers, (member) => [
     refusesOtherContainersProblem(member, context),
     openPortProblem(member, context),
   ]);
 
 /** The servers that other machines could use without a password. A patch must not add to them. */
 export function exposedServerProblems(context: StartCheckContext): ComposeProblem[] {
-  const exposedMembers = context.nodes
+  const exposedMembers = context.serverMembers
     .filter(
       (member) =>
         mayNeedNoPassword(member) && !bindsLoopbackOnly(member) && !isInProtectedMode(member, context),
@@ -27,7 +27,8 @@ export function exposedServerProblems(context: StartCheckContext): ComposeProble
     .filter((member) => isOnHostNetwork(context, member) || publicPorts(member, context).length > 0);
   return checkEachMember(exposedMembers, () => ({
     rule: 'open-port',
-    what: (names) => text('{0} would accept commands from other machines, without a password', names),
+    describeForServices: (names) =>
+      text('{0} would accept commands from other machines, without a password', names),
   }));
 }
 
@@ -40,7 +41,7 @@ function mayNeedNoPassword(member: ServerMember): boolean {
   const [defaultUserLine] = directivesNamed(member.start, 'user default').slice(-1);
   const hasAclFile = effectiveSettingText(member, 'aclfile') !== undefined;
   const access = authRulesOf(member);
-  if (hasAclFile || password?.isKnown === false) return (access?.unnamed ?? 'open') === 'open';
+  if (hasAclFile || password?.isKnown === false) return (access?.defaultUserAccess ?? 'open') === 'open';
   if (!defaultUserLine) return password === undefined;
   const aclRules = defaultUserLine.words.map(({ value }) => value);
   return aclRules.includes('nopass') && !aclRules.includes('off');
@@ -87,7 +88,7 @@ function publishLocallyChanges(
     },
   );
   const isReachedByPublishedPort = configuredMasterLinksIn(context).some(
-    ({ destination, written }) =>
+    ({ destination, setting: written }) =>
       destination?.member === member &&
       destination.kind === 'fixed' &&
       !addresses.includes(written?.values[0]?.value),
@@ -107,7 +108,7 @@ function refusesOtherContainersProblem(
   member: ServerMember,
   context: StartCheckContext,
 ): ComposeProblemDetails | undefined {
-  const hasPeers = context.nodes.some(
+  const hasPeers = context.serverMembers.some(
     (other) =>
       networkOwnerServiceOf(context, other.service) !== networkOwnerServiceOf(context, member.service) &&
       ![member, other].every((one) => isOnHostNetwork(context, one)),
@@ -125,11 +126,11 @@ function refusesOtherContainersProblem(
   return {
     rule: bindsLoopbackOnly(member) ? 'bind' : 'protected-mode',
     isUncertain: !getsConnections || member.start.isSentinel,
-    what: (names) => text('{0} would refuse connections from other containers', names),
+    describeForServices: (names) => text('{0} would refuse connections from other containers', names),
     span: effectiveSetting(member.start, bindsLoopbackOnly(member) ? 'bind' : 'protected-mode')?.span,
     changes: restrictingChanges ? [...openingChanges, ...restrictingChanges] : [],
     advice: text('Set a password, and let it listen on an address that the other nodes can reach.'),
-    causes: [
+    causedFindingKinds: [
       'loopback-only',
       'protected-mode',
       'link-protected-mode',
@@ -144,19 +145,22 @@ function openPortProblem(
   member: ServerMember,
   context: StartCheckContext,
 ): ComposeProblemDetails | undefined {
-  const { answer } = member.node ?? {};
+  const { pollResult } = member.node ?? {};
   // If a lone server has a former replication id (master_replid2), somebody has made it a replica at some time.
   const wasDemoted =
-    context.runningNodes.length === 1 && answer?.kind === 'data' && answer.replication.former !== undefined;
+    context.runningNodes.length === 1 &&
+    pollResult?.kind === 'data' &&
+    pollResult.replication.formerHistory !== undefined;
   if (!(wasDemoted || context.hasOrHadFinding('demoted-master')) || !mayNeedNoPassword(member))
     return undefined;
   const changes = publishLocallyChanges(member, context) ?? [];
   if (changes.length === 0) return undefined;
   return {
     rule: 'open-port',
-    what: (names) => text('{0} would again accept commands from other machines, without a password', names),
+    describeForServices: (names) =>
+      text('{0} would again accept commands from other machines, without a password', names),
     span: publicPorts(member, context)[0]?.node.span,
     changes,
-    causes: ['demoted-master'],
+    causedFindingKinds: ['demoted-master'],
   };
 }

@@ -27,7 +27,7 @@ export function isSetupHelper(member: ComposeMember): boolean {
   const { start, service } = member;
   if (start.kind !== 'script') return start.kind === 'creator';
   const words = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(({ value }) => value);
-  const command = `${words.join(' ')} ${tracedTextToString(service.droppedCommand?.chars ?? [])}`;
+  const command = `${words.join(' ')} ${tracedTextToString(service.droppedCommandPart?.chars ?? [])}`;
   if (/--cluster\s|redis-trib|addslots/.test(command)) return !/(?:redis|valkey)-server/.test(command);
   return (
     /init|creat|setup|trib|join|conf|form|boot|entry|cluster$|cli$/i.test(service.name) &&
@@ -154,7 +154,7 @@ function replicationGroupsIn(projectContext: StartCheckContext): ComposeTopology
   const allLinks = configuredMasterLinksIn(projectContext).filter(
     ({ member }) => !isClusterEnabledMember(member),
   );
-  const masters = allLinks.flatMap(({ member, written }) =>
+  const masters = allLinks.flatMap(({ member, setting: written }) =>
     written || member.start.isSentinel ? [] : member,
   );
   const linkedMembers = new Set(
@@ -169,7 +169,7 @@ function replicationGroupsIn(projectContext: StartCheckContext): ComposeTopology
   const isIntendedReplica = (one: ComposeMember) =>
     findIneffectiveReplicaVariable(one) !== undefined ||
     (isNamedLikeReplica(one) && !linkedMembers.has(one) && !mayBeConnectedLater);
-  const links = allLinks.filter(({ member, written }) => written || isIntendedReplica(member));
+  const links = allLinks.filter(({ member, setting: written }) => written || isIntendedReplica(member));
   const masterCandidates = [
     ...masters.filter(
       (one) => !isIntendedReplica(one) && (linkedMembers.has(one) || !isNamedLikeReplica(one)),
@@ -195,7 +195,7 @@ function replicationGroupsIn(projectContext: StartCheckContext): ComposeTopology
     return current;
   };
   // A service that is a replica by its name alone, such as `redis-replica`, counts only if a master is found for it.
-  const countedLinks = links.filter((link) => link.written || rootMasterOf(link));
+  const countedLinks = links.filter((link) => link.setting || rootMasterOf(link));
   return groupBy(countedLinks, rootMasterOf).map((groupLinks): ComposeTopologyGroup => {
     const master = rootMasterOf(groupLinks[0]);
     const monitorLinks = groupLinks.filter(({ member }) => member.start.isSentinel);
@@ -217,7 +217,7 @@ function replicationGroupsIn(projectContext: StartCheckContext): ComposeTopology
 /** The service that a link is meant to lead to. @param linkedMembers the members to which other links lead */
 function intendedTargetOf(
   projectContext: StartCheckContext,
-  { member, written, destination }: ConfiguredMasterLink,
+  { member, setting: written, destination }: ConfiguredMasterLink,
   masterCandidates: readonly ComposeMember[],
   linkedMembers: ReadonlySet<ComposeMember>,
 ): ComposeMember | undefined {

@@ -17,9 +17,11 @@ function isPublishedLocally(member: ComposeMember, context: StartCheckContext): 
 
 export function dockerHostAliasProblems(context: StartCheckContext): ComposeProblem[] {
   const aliasUsesOf = ({ start }: ComposeMember) =>
-    (wordsOfStart(start) ?? []).filter(({ value }) => isDockerHostAlias(value.replace(/:\d+$/, '')));
+    (settingOrCommandWordsOf(start) ?? []).filter(({ value }) =>
+      isDockerHostAlias(value.replace(/:\d+$/, '')),
+    );
   const checkedMembers = [
-    ...context.nodes,
+    ...context.serverMembers,
     ...context.group.setupHelpers.filter(({ start }) => start.kind === 'creator'),
   ];
   const membersUsingAlias = checkedMembers.filter((one) => aliasUsesOf(one).length > 0);
@@ -32,17 +34,18 @@ export function dockerHostAliasProblems(context: StartCheckContext): ComposeProb
         context.group.setupHelpers.some((one) => aliasUsesOf(one).length > 0))) ||
     (context.shape === 'sentinel' && announcedHost(node, context) === host) ||
     configuredMasterLinksIn(context).some(
-      ({ written, destination }) => destination?.member === node && written?.values[0]?.value === host,
+      ({ setting: written, destination }) =>
+        destination?.member === node && written?.values[0]?.value === host,
     );
   // Sentinels and cluster nodes hand the name on to the others.
   const membersNeedingAlias = context.shape === 'replication' ? membersUsingAlias : checkedMembers;
-  const locallyPublished = context.nodes.filter(
+  const locallyPublished = context.serverMembers.filter(
     (one) => isReachedByAlias(one) && isPublishedLocally(one, context),
   );
   if (locallyPublished.length > 0)
     return checkEachMember(membersUsingAlias, (member) => ({
       rule: 'host-alias',
-      what: (names) =>
+      describeForServices: (names) =>
         text(
           '{0} would reach {1} through {2} only on Docker Desktop, because its port is published on 127.0.0.1',
           names,
@@ -57,14 +60,15 @@ export function dockerHostAliasProblems(context: StartCheckContext): ComposeProb
   );
   return checkEachMember(membersWithoutAlias, (member) => ({
     rule: 'host-alias',
-    what: (names) => text('{0} would find {1} only on Docker Desktop, not on Linux', names, host),
+    describeForServices: (names) =>
+      text('{0} would find {1} only on Docker Desktop, not on Linux', names, host),
     span: (aliasUsesOf(member)[0] ?? firstUse)?.spanWithQuotes,
     changes: [{ kind: 'item', service: member.service, key: 'extra_hosts', value: `${host}:host-gateway` }],
   }));
 }
 
 /** The words of a server's settings, or of the command that creates a cluster. Undefined for any other start. */
-export function wordsOfStart(start: ComposeMember['start']) {
+export function settingOrCommandWordsOf(start: ComposeMember['start']) {
   if (start.kind === 'server') return start.directives.flatMap((one) => one.words);
   return start.kind === 'creator' ? start.launch.words : undefined;
 }

@@ -41,7 +41,7 @@ const FIRST_VERSION_BY_SETTING: Readonly<Record<string, readonly [number, number
 
 export function invalidSettingProblems(context: StartCheckContext): ComposeProblem[] {
   // A server that runs has accepted its settings.
-  const unresponsiveMembers = context.nodes.filter((one) => !isMemberResponding(one));
+  const unresponsiveMembers = context.serverMembers.filter((one) => !isMemberResponding(one));
   return checkEachMember(unresponsiveMembers, (member) => [
     ...member.start.directives
       .filter(({ words }) => words.every(isFullyKnownWord))
@@ -107,7 +107,7 @@ const PER_MASTER_SETTING =
 function hasUnexpandedVariable(
   name: string,
   values: readonly string[],
-  { words, isNumber, range }: SettingSyntax,
+  { allowedWords: words, isNumber, range }: SettingSyntax,
 ): boolean {
   const isStrict = words || isNumber || range || ADDRESS_OR_NUMBER_SETTING.test(name);
   const strictValues = PER_MASTER_SETTING.test(name) ? values.slice(1) : isStrict ? values : [];
@@ -120,7 +120,7 @@ function unexpandedVariableProblem(line: TracedDirective, writtenName: string): 
   // A server starts with any text as an address to announce, for instance, and fails only later.
   return {
     ...invalidSettingProblem(line, why, advice),
-    what: (names) => text('{0} would not work, because {1}', names, why),
+    describeForServices: (names) => text('{0} would not work, because {1}', names, why),
   };
 }
 
@@ -147,7 +147,7 @@ function invalidLineProblem(
   const name = canonicalDirectiveName(writtenName);
   const syntax = KNOWN_SETTINGS.get(writtenName);
   if (!syntax) return unknownSettingProblem(member, line);
-  const { counts } = syntax;
+  const { valueCounts: counts } = syntax;
   const firstCommentIndex = counts.length === 1 ? line.words.length - values.length + Math.max(...counts) : 2;
   const commentProblem = trailingCommentProblem(
     member,
@@ -189,7 +189,7 @@ function invalidLineProblem(
     value === undefined ? [] : [createSettingChange(member, settingNameOfDirective(line), [value])];
   return {
     ...invalidSettingProblem(line, why, text('Mount a volume there.'), changes),
-    risk: name === 'dir' ? text('It also changes where the server keeps its data.') : undefined,
+    fixRisk: name === 'dir' ? text('It also changes where the server keeps its data.') : undefined,
   };
 }
 
@@ -209,7 +209,7 @@ function wrongServerModeProblem(member: ServerMember): ComposeProblemDetails | u
       text('only a sentinel takes “sentinel” settings'),
       text('Start it with “--sentinel”.'),
     );
-  if (start.isSentinel && start.command && !start.file)
+  if (start.isSentinel && start.command && !start.configFile)
     return invalidSettingProblem(
       sentinelLine,
       text('a sentinel needs a configuration file'),

@@ -58,7 +58,7 @@ export const strayCharsRejectedByCompose = memoizeByObject(
   },
 );
 
-export const strayCharName = ({ file, start }: TextEdit, { machine }: ComposeSetup): string =>
+export const strayCharName = ({ file, start }: TextEdit, { fileSystem: machine }: ComposeSetup): string =>
   invisibleCharName(machine.read(file)?.[start] ?? '');
 
 export const describeRejectedChar = (name: string): Text =>
@@ -106,20 +106,20 @@ function strayCharsToProblems(
     const description =
       charsInFile.length > 1
         ? text('replace {0} invisible characters with plain spaces, or remove them', charsInFile.length)
-        : first.text
+        : first.newText
           ? text('replace {0} with a plain space', name)
           : text('remove {0}', name);
     return {
       rule: 'invisible-character',
       setting: `${affectsProject ? LAYOUT_SETTING_PREFIX : ''}${file.replace(/.*[\\/]/, '')}`,
-      what: (names) =>
+      describeForServices: (names) =>
         affectsProject
           ? describeRejectedChar(name)
           : text('{0} would not start as written, because of the invisible character {1}', names, name),
       member,
       span: { file, start, end: start + 1 },
       changes: [createRewriteChange(member, { file, start, end }, correctedText, description)],
-      causes: SERVER_EXIT_RULES,
+      causedFindingKinds: SERVER_EXIT_RULES,
     };
   });
 }
@@ -146,7 +146,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
     ...directives.flatMap(({ words }) =>
       words.some(({ chars }) => chars.some(({ variable }) => variable)) ? commandTextsOf(words) : [],
     ),
-    ...service.mounts.flatMap(({ content, target }) =>
+    ...service.mounts.flatMap(({ inlineContent: content, target }) =>
       content && /\.(?:conf|sh)$/.test(target) ? [content] : [],
     ),
   ];
@@ -186,9 +186,9 @@ const strayCharsAtEdges = (path: string): StrayInvisibleChar[] =>
 /** The stray characters of some text, each at the position where it is written in a file. */
 function locateStrayChars(traced: TracedText, find: (code: string) => StrayInvisibleChar[]): TextEdit[] {
   const chars = withoutEmptyValuePlaceholders(traced);
-  return find(tracedTextToString(chars)).flatMap(({ start, text: replacement }) => {
+  return find(tracedTextToString(chars)).flatMap(({ start, newText: replacement }) => {
     const span = chars[start]?.spans.at(-1);
-    return span ? { file: span.file, start: span.start, end: span.end, text: replacement } : [];
+    return span ? { file: span.file, start: span.start, end: span.end, newText: replacement } : [];
   });
 }
 
@@ -218,7 +218,7 @@ const healthcheckTexts = (node: YamlNode): TracedText[] =>
   );
 
 const variableNames = (node: YamlNode, { contentOf }: ComposeSetup): TracedText[] => [
-  ...yamlEntriesOf(node).map(({ key, whole: { file, start } }) =>
+  ...yamlEntriesOf(node).map(({ key, fullSpan: { file, start } }) =>
     traceFileContent(file, contentOf(file).slice(start, start + key.length), start),
   ),
   ...yamlItemsOf(node).flatMap((item) =>

@@ -60,20 +60,20 @@ export function masterLinkProblems(context: StartCheckContext, master: ComposeMe
   const linksToMasterByName = ({ member, destination }: ConfiguredMasterLink) =>
     destination?.kind === 'name' && destination.member === master && member !== master;
   if (
-    context.isLive &&
+    context.hasLiveTopology &&
     addressChooser.avoidsHostnames &&
     !addressChooser.doDnsLookupsBlock &&
     links.some(linksToMasterByName)
   )
-    context.unchecked.push(
+    context.notChecked.push(
       text(
         'whether looking up “{0}” would block a failover once that service has stopped',
         serviceNameOf(master),
       ),
     );
-  const assignsFixedAddress = ({ changes }: ComposeProblem) =>
+  const assignsStaticAddress = ({ changes }: ComposeProblem) =>
     changes.some((change) => change.kind === 'key' && change.path.at(-1) === 'ipv4_address');
-  if (!addressChooser.avoidsHostnames || !problems.some(assignsFixedAddress)) return problems;
+  if (!addressChooser.avoidsHostnames || !problems.some(assignsStaticAddress)) return problems;
   // The master gets a fixed address so that no lookup of its name can block a failover. Any link that kept the name
   // would still block, so those change too.
   const nameLinkChanges = links
@@ -81,19 +81,19 @@ export function masterLinkProblems(context: StartCheckContext, master: ComposeMe
     .filter(({ member }) => !problems.some((one) => one.member === member))
     .flatMap((link) => repointChanges(context, link, master, true));
   return problems.map((one) =>
-    assignsFixedAddress(one) ? { ...one, changes: [...one.changes, ...nameLinkChanges] } : one,
+    assignsStaticAddress(one) ? { ...one, changes: [...one.changes, ...nameLinkChanges] } : one,
   );
 }
 
 const missingValueProblem = (
-  { name, written }: ConfiguredMasterLink,
+  { name, setting: written }: ConfiguredMasterLink,
   master?: ComposeMember,
 ): ComposeProblemDetails => ({
   rule: 'missing-value',
   setting: name,
-  what: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
+  describeForServices: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
   span: written?.span,
-  causes: SERVER_EXIT_RULES,
+  causedFindingKinds: SERVER_EXIT_RULES,
   advice:
     master &&
     text(
@@ -106,13 +106,13 @@ const missingValueProblem = (
 /** Whether the files do not tell where a link leads. If so, the link is noted as not checked. */
 function noteIfDestinationUnknown(context: StartCheckContext, link: ConfiguredMasterLink): boolean {
   const why = whyDestinationUnknown(context, link);
-  if (why) context.unchecked.push(text('the master of {0} ({1})', serviceNameOf(link.member), why));
+  if (why) context.notChecked.push(text('the master of {0} ({1})', serviceNameOf(link.member), why));
   return why !== undefined;
 }
 
 function whyDestinationUnknown(context: StartCheckContext, link: ConfiguredMasterLink): Text | undefined {
-  const { member, written, host, destination, address } = link;
-  const { isLive } = context;
+  const { member, setting: written, host, destination, address } = link;
+  const { hasLiveTopology: isLive } = context;
   if (written && !destination) return whyValueUnknown(written.values);
   if (destination?.kind === 'unknown')
     return isServerMember(destination.service)
@@ -134,15 +134,15 @@ function shadowedNameProblem(
   link: ConfiguredMasterLink,
   master: ComposeMember,
 ): ComposeProblemDetails | undefined {
-  const { member, name, written, host, destination } = link;
+  const { member, name, setting: written, host, destination } = link;
   const isShadowed =
     master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
-  if (context.isLive || !isShadowed || destination?.kind !== 'outside') return undefined;
+  if (context.hasLiveTopology || !isShadowed || destination?.kind !== 'outside') return undefined;
   return {
     rule: 'master-address',
     setting: name,
     isUncertain: true,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would look for {1} on this machine, where that service does not publish the port',
         names,
@@ -158,7 +158,7 @@ export function masterlessLinkProblem(
   context: StartCheckContext,
   link: ConfiguredMasterLink,
 ): ComposeProblemDetails | undefined {
-  const { member, written, host, destination, address } = link;
+  const { member, setting: written, host, destination, address } = link;
   if (isLinkIncomplete(member, written)) return missingValueProblem(link);
   if (!written || noteIfDestinationUnknown(context, link)) return undefined;
   const isInRing = context.data.every((one) =>
@@ -169,7 +169,8 @@ export function masterlessLinkProblem(
     rule: 'master-address',
     setting: link.name,
     isUncertain: !isHostDecidedByFiles(context, member, host),
-    what: (names) => text('{0} would look for the master at {1}, which leads to no master', names, address),
+    describeForServices: (names) =>
+      text('{0} would look for the master at {1}, which leads to no master', names, address),
     span: written.span,
     advice: text('Use the name of the master’s service, and the port on which it listens in its container.'),
   };
@@ -180,8 +181,8 @@ function linkProblem(
   link: ConfiguredMasterLink,
   master: ComposeMember,
 ): ComposeProblemDetails | undefined {
-  const { member, name, written, address, destination } = link;
-  const commonDetails = { setting: name, span: written?.span, causes: LINK_FINDINGS };
+  const { member, name, setting: written, address, destination } = link;
+  const commonDetails = { setting: name, span: written?.span, causedFindingKinds: LINK_FINDINGS };
   if (isLinkIncomplete(member, written)) return missingValueProblem(link, master);
   const shadowProblem = shadowedNameProblem(context, link, master);
   if (shadowProblem) return shadowProblem;
@@ -191,17 +192,18 @@ function linkProblem(
       written && {
         ...commonDetails,
         rule: 'conflicting-master',
-        what: (names) =>
+        describeForServices: (names) =>
           text('{0} would start as a replica of {1}, although it is the master', names, address),
         changes: isServiceScaled(member, context.setup) ? [] : [createSettingChange(member, name)],
       }
     );
   const target = correctTargetOf(context, link, master);
   const [host, port] = written?.values ?? [];
-  const addressSetting = written && { member, name, written, port: Number(port?.value), target };
+  const addressSetting = written && { member, name, setting: written, port: Number(port?.value), target };
   // A sentinel hands its master's address to clients, which a replica does not.
   const isGivenToClients = (): boolean =>
-    member.start.isSentinel || context.nodes.some((one) => announcedHost(one, context) === host?.value);
+    member.start.isSentinel ||
+    context.serverMembers.some((one) => announcedHost(one, context) === host?.value);
   if (
     addressSetting &&
     context.sentinels.length > 0 &&
@@ -216,7 +218,7 @@ function linkProblem(
       rule: 'data-loss',
       setting: name,
       span: written?.span,
-      what: (names) =>
+      describeForServices: (names) =>
         text(
           '{0} would replicate {1} again, and lose the data that only it has',
           names,
@@ -237,7 +239,7 @@ function linkProblem(
 /** Whether the owner may want a link as it is: it leads to a server outside the project, or a second master has none. */
 function mayLinkBeIntended(
   context: StartCheckContext,
-  { member, written, address, destination }: ConfiguredMasterLink,
+  { member, setting: written, address, destination }: ConfiguredMasterLink,
 ): boolean {
   const { node } = member;
   if (!node) return false;
@@ -245,7 +247,7 @@ function mayLinkBeIntended(
   const isWorkingAddress = connectedPeerAddresses(node).some(
     ({ host, port }) => `${host}:${port}` === address,
   );
-  const isStoppedWithoutFindings = node.answer.kind === 'notRunning' && seriousFindings.length === 0;
+  const isStoppedWithoutFindings = node.pollResult.kind === 'notRunning' && seriousFindings.length === 0;
   if (destination?.kind === 'outside' && (isWorkingAddress || isStoppedWithoutFindings)) return true;
   const shouldReplicate = seriousFindings.some(
     ({ remedy }) => remedy.kind === 'action' && remedy.repair.kind === 'repoint',
@@ -260,14 +262,14 @@ function withLinkFix(
   target: ComposeMember,
   problem: ComposeProblemDetails,
 ): ComposeProblemDetails {
-  const { member, name, written, destination } = link;
+  const { member, name, setting: written, destination } = link;
   const addressChooser = addressChooserOf(context);
   const host = written?.values[0];
   if (!member.start.isSentinel && context.wouldLoseKeysAsReplica(member, target))
     return { ...problem, advice: text('It has data of its own, so repair the running servers first.') };
   const pointsAtTarget = destination?.member === target;
   if (
-    !context.isLive &&
+    !context.hasLiveTopology &&
     problem.isUncertain &&
     !pointsAtTarget &&
     !isEvidentlyIntendedMaster(context, link, target)
@@ -289,22 +291,23 @@ function withLinkFix(
   const network = sharedNetworks(context, member, target)[0]?.name ?? '';
   const addressAssignment =
     pointsAtTarget && destination.kind === 'assigned' && addressChooser.mustKeepAddresses
-      ? addressChooser.assignFixedAddress(target, network)
+      ? addressChooser.assignStaticAddress(target, network)
       : undefined;
-  const isFixedAddressEnough =
-    addressAssignment?.host === host?.value || addressAssignment?.changes.some(({ isForUser }) => isForUser);
+  const isStaticAddressEnough =
+    addressAssignment?.host === host?.value ||
+    addressAssignment?.requiredChanges.some(({ manualInstruction: isForUser }) => isForUser);
   const changes =
     joinChanges ??
-    (isFixedAddressEnough ? addressAssignment?.changes : undefined) ??
-    repointChanges(context, link, target, context.isLive || problem.rule === 'hostname-lookup');
+    (isStaticAddressEnough ? addressAssignment?.requiredChanges : undefined) ??
+    repointChanges(context, link, target, context.hasLiveTopology || problem.rule === 'hostname-lookup');
   return {
     ...problem,
     changes,
-    risk:
-      context.isLive || isOnlyPossibleMaster(context, link, target)
+    fixRisk:
+      context.hasLiveTopology || isOnlyPossibleMaster(context, link, target)
         ? undefined
         : text('Check that {0} is the master that you mean.', serviceNameOf(target)),
-    ...(lookupMayStall(context, link, target) && { causes: ['slow-lookups', 'unresolved-name'] }),
+    ...(lookupMayStall(context, link, target) && { causedFindingKinds: ['slow-lookups', 'unresolved-name'] }),
     advice:
       changes.length > 0
         ? undefined
@@ -342,7 +345,7 @@ const lookupMayStall = (
 
 /** Without servers, nobody can try a lookup. Before Redis 6.2, a sentinel makes only one, at its start. */
 function mayFailLookup(context: StartCheckContext, member: ServerMember, master: ComposeMember): boolean {
-  if (context.isLive || !member.start.isSentinel) return false;
+  if (context.hasLiveTopology || !member.start.isSentinel) return false;
   const { dependsOn, resolvedValues } = member.service;
   const mayWaitForMaster =
     dependsOn.size > 0 || resolvedValues.has('restart') || member.start.isBehindShell !== false;
@@ -354,7 +357,7 @@ function mayFailLookup(context: StartCheckContext, member: ServerMember, master:
 /** Whether the files show that an address which depends on the machine was meant to lead to a service. */
 function isEvidentlyIntendedMaster(
   context: StartCheckContext,
-  { member, written }: ConfiguredMasterLink,
+  { member, setting: written }: ConfiguredMasterLink,
   master: ComposeMember,
 ): boolean {
   if (!written) return findIneffectiveReplicaVariable(member) !== undefined;
@@ -375,7 +378,7 @@ function correctTargetOf(
 ): ComposeMember {
   const linkedMember = destination?.member;
   const isOtherDataNode = linkedMember !== member && context.data.some((one) => one === linkedMember);
-  if (!context.isLive)
+  if (!context.hasLiveTopology)
     return linkedMember && isOtherDataNode && !member.start.isSentinel ? linkedMember : master;
   const upstream = context.upstreamOf(member);
   const isChained =
@@ -388,17 +391,20 @@ function wrongLinkProblem(
   link: ConfiguredMasterLink,
   target: ComposeMember,
 ): ComposeProblemDetails {
-  const { member, written, host, address, destination } = link;
+  const { member, setting: written, host, address, destination } = link;
   const targetName = serviceNameOf(target);
   if (!written && member.start.isSentinel)
-    return { rule: 'master-address', what: (names) => text('{0} would not monitor {1}', names, targetName) };
+    return {
+      rule: 'master-address',
+      describeForServices: (names) => text('{0} would not monitor {1}', names, targetName),
+    };
   if (!written) {
     const variable = findIneffectiveReplicaVariable(member);
     return variable
       ? {
           rule: 'missing-replicaof',
           span: sourceSpanOf(member.service.environment.get(variable) ?? []),
-          what: (names) =>
+          describeForServices: (names) =>
             text(
               '{0} would not replicate {1}, because only Bitnami’s images read {2}',
               names,
@@ -409,7 +415,7 @@ function wrongLinkProblem(
       : {
           rule: 'missing-replicaof',
           isUncertain: true,
-          what: (names) =>
+          describeForServices: (names) =>
             text('{0} would start as a second master, instead of replicating {1}', names, targetName),
         };
   }
@@ -417,7 +423,7 @@ function wrongLinkProblem(
     return {
       rule: 'master-address',
       isUncertain: !isHostDecidedByFiles(context, member, host),
-      what: (names) =>
+      describeForServices: (names) =>
         text(
           '{0} would look for the master at {1}, which does not lead to the service {2}',
           names,
@@ -429,12 +435,12 @@ function wrongLinkProblem(
   if (destination.kind === 'apart')
     return {
       rule: 'no-shared-network',
-      what: (names) => text('{0} would share no network with {1}', names, targetName),
+      describeForServices: (names) => text('{0} would share no network with {1}', names, targetName),
     };
   return {
     rule: 'unstable-address',
     isUncertain: true,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would look for {1} at {2}, but Docker may give that address to another container',
         names,
@@ -450,11 +456,11 @@ function blockingLookupProblem(
   member: ServerMember,
   masterName: string,
 ): ComposeProblemDetails {
-  if (!context.isLive && !context.supports(member, 'sentinelHostnames'))
+  if (!context.hasLiveTopology && !context.supports(member, 'sentinelHostnames'))
     return {
       rule: 'hostname-lookup',
       isUncertain: true,
-      what: (names) =>
+      describeForServices: (names) =>
         text(
           '{0} may start before {1}, and would then exit because that name is not found',
           names,
@@ -463,9 +469,9 @@ function blockingLookupProblem(
     };
   return {
     rule: 'hostname-lookup',
-    isUncertain: !context.isLive,
-    what: (names) =>
-      context.isLive
+    isUncertain: !context.hasLiveTopology,
+    describeForServices: (names) =>
+      context.hasLiveTopology
         ? text(
             '{0} would hang in DNS lookups of “{1}” when that service stops, which prevents a failover',
             names,
@@ -481,17 +487,20 @@ function blockingLookupProblem(
 
 function repointChanges(
   context: StartCheckContext,
-  { member, name, written, host }: ConfiguredMasterLink,
+  { member, name, setting: written, host }: ConfiguredMasterLink,
   target: ComposeMember,
   avoidsName: boolean,
 ): ServiceChange[] {
   const address = addressChooserOf(context).findStableAddress(member, target, { avoidsName });
   if (!address) return [];
-  const { answer } = member.node ?? {};
-  const runningQuorum = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;
+  const { pollResult } = member.node ?? {};
+  const runningQuorum = pollResult?.kind === 'sentinel' ? pollResult.masterViews[0]?.quorum : undefined;
   const quorum = written?.values[2]?.value ?? String(runningQuorum ?? majorityOf(context.sentinels.length));
   const values = [address.host, String(address.port), ...(member.start.isSentinel ? [quorum] : [])];
-  if (address.changes.length === 0 && values.join(' ') === written?.text) return [];
+  if (address.requiredChanges.length === 0 && values.join(' ') === written?.text) return [];
   const deadHost = isUnresolvableHost(context, host) ? host : undefined;
-  return [...address.changes, { kind: 'setting', service: member.service, name, values, deadHost }];
+  return [
+    ...address.requiredChanges,
+    { kind: 'setting', service: member.service, name, values, unresolvableHost: deadHost },
+  ];
 }

@@ -10,7 +10,7 @@ export interface ConfiguredMasterLink {
   readonly member: ServerMember;
   /** `replicaof`, or `sentinel monitor` with the master's name. */
   readonly name: string;
-  readonly written: EffectiveSetting | undefined;
+  readonly setting: EffectiveSetting | undefined;
   /** Empty if there is no such setting. */
   readonly host: string;
   readonly address: string;
@@ -36,7 +36,7 @@ function readLinks(context: StartCheckContext): ConfiguredMasterLink[] {
       ? resolveComposeAddress(context, member, host.value, Number(port.value))
       : undefined;
     const address = `${host?.value}:${port?.value}`;
-    return { member, name, written: setting, host: host?.value ?? '', address, destination };
+    return { member, name, setting, host: host?.value ?? '', address, destination };
   };
   const monitoredNamesOf = ({ node, start }: ServerMember): readonly string[] => {
     const namesInFiles = directivesNamed(start, 'sentinel monitor').flatMap(

@@ -39,7 +39,7 @@ export function masterLoginProblems(
     return context.data.flatMap(
       (member) => loginProblem(context, member, undefined, shardPartnerOf(member)) ?? [],
     );
-  const { links, master } = roles;
+  const { masterLinks: links, master } = roles;
   const hasSentinels = context.shape === 'sentinel';
   const passwordMismatches =
     hasSentinels && master && isServerMember(master) ? differentPasswordProblems(context, master) : [];
@@ -53,7 +53,7 @@ export function masterLoginProblems(
     // After a failover, the master has to log in to one of its replicas.
     // Without sentinels, that matters only to those who have given it a login.
     const isLoginLost =
-      member.node?.evidence?.config?.masterLogin?.fingerprint &&
+      member.node?.evidence?.config?.masterLogin?.passwordFingerprint &&
       !effectiveSetting(member.start, 'masterauth') &&
       !context.wasSettingChangedOnAdvice(member, 'masterauth');
     const successor = context.data.find(
@@ -64,7 +64,7 @@ export function masterLoginProblems(
       : undefined;
   });
   const passwordlessReplicaWarnings =
-    hasSentinels && !context.isLive && master && isServerMember(master)
+    hasSentinels && !context.hasLiveTopology && master && isServerMember(master)
       ? passwordlessReplicaProblems(context, master)
       : [];
   return [
@@ -91,7 +91,7 @@ function differentPasswordProblems(context: StartCheckContext, master: ServerMem
     const { label, span } = valueDefinitionOf(memberPassword, 'requirepass');
     return {
       rule: 'different-passwords',
-      what: (names) =>
+      describeForServices: (names) =>
         text(
           '{0} would have another password than {1}, so the sentinels could not log in to both',
           names,
@@ -99,7 +99,7 @@ function differentPasswordProblems(context: StartCheckContext, master: ServerMem
         ),
       span,
       advice: text('Give {0} the same password as {1} has.', label, serviceNameOf(master)),
-      causes: ['unreachable-replica', 'no-auth-pass', 'failover-login'],
+      causedFindingKinds: ['unreachable-replica', 'no-auth-pass', 'failover-login'],
     };
   });
 }
@@ -113,7 +113,7 @@ function passwordlessReplicaProblems(context: StartCheckContext, master: ServerM
   return checkEachMember(replicasWithoutPassword, (member) => ({
     rule: 'different-passwords',
     isUncertain: true,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         'After a failover to {0}, the other nodes could not log in, because only {1} has a password',
         names,
@@ -134,12 +134,12 @@ function isLoggedInWithFilePassword(
   const { node } = member;
   if (!node || connectedPeerAddresses(node).length === 0) return false;
   const isLinked =
-    node.answer.kind !== 'data' ||
-    (node.answer.replication.role === 'replica' && node.answer.replication.link === 'up');
+    node.pollResult.kind !== 'data' ||
+    (node.pollResult.replication.role === 'replica' && node.pollResult.replication.linkStatus === 'up');
   const isRepaired = context.wasSettingRepaired(member, 'masterauth', `sentinel auth-pass ${masterName}`);
   const config = node.evidence?.config;
   if (!isLinked || isRepaired) return false;
-  return config ? config.masterLogin?.fingerprint === context.live.hashPassword(password) : true;
+  return config ? config.masterLogin?.passwordFingerprint === context.liveState.hashPassword(password) : true;
 }
 
 const LOGIN_FINDINGS = [
@@ -152,7 +152,7 @@ const LOGIN_FINDINGS = [
 ] as const;
 
 /** The login that a replica or sentinel has in its files, with the names of its two settings. */
-function loginInFiles({ member, masterName, to }: MasterLoginLink) {
+function loginInFiles({ member, masterName, target: to }: MasterLoginLink) {
   const [userSettingName, passwordSettingName] =
     masterName === undefined
       ? ['masteruser', 'masterauth']
@@ -173,14 +173,17 @@ function loginInFiles({ member, masterName, to }: MasterLoginLink) {
 const isSameVariable = (words: readonly TracedWord[]): boolean =>
   words.length === 2 &&
   words.every(
-    ({ chars }) => chars.length === 1 && chars[0]?.unset && chars[0].unset === words[0]?.chars[0]?.unset,
+    ({ chars }) =>
+      chars.length === 1 &&
+      chars[0]?.unsetVariableName &&
+      chars[0].unsetVariableName === words[0]?.chars[0]?.unsetVariableName,
   );
 
 /** The login that a node needs at `to`; undefined if it cannot be told or does not matter. Notes what was not checked. */
 function requiredLogin(context: StartCheckContext, link: MasterLoginLink): RequiredLogin | undefined {
-  const { member, masterName, to } = link;
+  const { member, masterName, target: to } = link;
   const { user, password, isByUser } = loginInFiles(link);
-  const fileLogin = password && { user, fingerprint: context.live.hashPassword(password.text) };
+  const fileLogin = password && { user, passwordFingerprint: context.liveState.hashPassword(password.text) };
   const passwordWithoutUser = user === undefined ? password?.values[0] : undefined;
   const neededLogin =
     (isByUser ? findWorkingRunningLogin(context, link) : undefined) ??
@@ -193,11 +196,11 @@ function requiredLogin(context: StartCheckContext, link: MasterLoginLink): Requi
     typeof one === 'object' ? one : [],
   );
   if (!words.every(isFullyKnownWord) && !isSameVariable(words))
-    context.unchecked.push(text('the password of {0} ({1})', serviceNameOf(member), whyValueUnknown(words)));
-  if (!neededLogin && !context.isLive)
-    context.unchecked.push(text('the login of {0} (ACL users decide)', serviceNameOf(member)));
+    context.notChecked.push(text('the password of {0} ({1})', serviceNameOf(member), whyValueUnknown(words)));
+  if (!neededLogin && !context.hasLiveTopology)
+    context.notChecked.push(text('the login of {0} (ACL users decide)', serviceNameOf(member)));
   if (!neededLogin && context.seriousFindingsOf(member).length > 0)
-    context.unchecked.push(text('the login of {0} (none is known to work)', serviceNameOf(member)));
+    context.notChecked.push(text('the login of {0} (none is known to work)', serviceNameOf(member)));
   // A sentinel ignores that its password was not needed.
   if (!neededLogin || !words.every(isFullyKnownWord) || (!neededLogin.password && masterName !== undefined))
     return undefined;
@@ -214,9 +217,9 @@ function shouldKeepFilePassword(
   password: string,
   neededLogin: RequiredLogin,
 ): boolean {
-  const isConfirmed = authRulesOf(link.to) !== undefined;
+  const isConfirmed = authRulesOf(link.target) !== undefined;
   const isPasswordWorking = isLoggedInWithFilePassword(context, link, password);
-  const mayNeedPassword = context.isLive && authRulesOf(link.to)?.unnamed !== 'open';
+  const mayNeedPassword = context.hasLiveTopology && authRulesOf(link.target)?.defaultUserAccess !== 'open';
   return neededLogin.password ? isPasswordWorking && !isConfirmed : isPasswordWorking || mayNeedPassword;
 }
 
@@ -229,7 +232,7 @@ function loginProblem(
   isAfterFailover = false,
 ): ComposeProblem | undefined {
   if (!master || !isServerMember(master) || master === member) return undefined;
-  const link = { member, masterName, to: master };
+  const link = { member, masterName, target: master };
   const { userName, passwordName, user, password, isByUser } = loginInFiles(link);
   const neededLogin = requiredLogin(context, link);
   if (!neededLogin) return undefined;
@@ -237,7 +240,7 @@ function loginProblem(
   const isPasswordRight = neededLogin.password !== 'hidden' && neededLogin.password?.value === password?.text;
   if (isUserRight && isPasswordRight) return undefined;
   if (password && shouldKeepFilePassword(context, link, password.text, neededLogin)) {
-    context.unchecked.push(
+    context.notChecked.push(
       text(
         'whether {0} could log in (its password is not the one that its master seems to have)',
         serviceNameOf(member),
@@ -253,14 +256,14 @@ function loginProblem(
     member !== context.currentMaster &&
     context.wouldLoseKeysAsReplica(member, master);
   // The owner may have meant the master to have that password.
-  const isGuess = !neededLogin.password && !context.isLive;
+  const isGuess = !neededLogin.password && !context.hasLiveTopology;
   const canChange = neededLogin.password !== 'hidden' && !mayLoseData && !isGuess;
   return {
     rule: masterName === undefined ? 'masterauth' : 'sentinel-auth-pass',
     setting: passwordName,
     // In a cluster, only the nodes that become replicas log in.
     isUncertain: isAfterFailover || (context.shape === 'cluster' && !createsClusterReplicas(context)),
-    what: (names) => {
+    describeForServices: (names) => {
       const name = (isPasswordRight ? userName : passwordName).split(' ', 2).join(' ');
       if (isAfterFailover)
         return text(
@@ -302,7 +305,7 @@ function loginProblem(
             passwordName,
           )
         : text('Set {0} and {1} in the configuration of {2}.', userName, passwordName, serviceNameOf(member)),
-    causes: LOGIN_FINDINGS,
+    causedFindingKinds: LOGIN_FINDINGS,
     isRuntimeDifference: isByUser,
   };
 }

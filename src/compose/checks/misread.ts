@@ -5,10 +5,10 @@
 
 import { text } from '../../core/model/text';
 import { toTracedWord, toUntracedWord } from '../../core/startup/traced';
-import { unknownArbitraryText } from '../../core/startup/unknown-text';
+import { unknownTextPlaceholder } from '../../core/startup/unknown-text';
 import { isMemberUnchangedSinceStart } from '../changed-since';
 import { resolveContainerPath } from '../read/container-files';
-import { type ComposeServerStart, effectiveSetting, type TracedDirective } from '../read/service-start';
+import { type ComposeServerStartup, effectiveSetting, type TracedDirective } from '../read/service-start';
 import { serverDataFolder } from '../saved-data';
 import {
   type ComposeMember,
@@ -27,7 +27,7 @@ export type MisreadSettings = ReadonlyMap<string, readonly string[]>;
 export function findMisreadSettings(setup: ComposeSetup, live: LiveTopologyState): MisreadSettings {
   const misreadByNodeId = new Map<string, string[]>();
   for (const member of setup.members.filter(isServerMember)) {
-    if (member.node?.answer.kind !== 'data') continue;
+    if (member.node?.pollResult.kind !== 'data') continue;
     const names = contradictedSettings(member, live);
     if (names.length > 0 && isMemberUnchangedSinceStart(member, setup))
       misreadByNodeId.set(member.node.id, names);
@@ -42,11 +42,12 @@ function contradictedSettings(member: ServerMember, live: LiveTopologyState): st
   if (runsWithOtherPassword(member, live)) return ['requirepass'];
   if (differsFromRunning(start, 'cluster-enabled', 'no', settings['cluster-enabled']))
     return ['cluster-enabled'];
-  if (start.command && configFile && resolveContainerPath('/', configFile) !== start.file?.path)
+  if (start.command && configFile && resolveContainerPath('/', configFile) !== start.configFile?.path)
     return ['config_file'];
   // A restarted container may have loaded what its server had saved in a file that we see only as it was at first.
-  const mayHaveSaved = start.file?.mount === undefined && configFile !== '';
-  if (!node || !changedSinceStart || (mayHaveSaved && !live.runs.get(node.id)?.isFirstRun)) return [];
+  const mayHaveSaved = start.configFile?.mount === undefined && configFile !== '';
+  if (!node || !changedSinceStart || (mayHaveSaved && !live.runFactsByNodeId.get(node.id)?.isFirstRun))
+    return [];
   if (!changedSinceStart.role && runsWithOtherMaster(member)) return ['replicaof'];
   if (changedSinceStart.settings) return [];
   if (start.command && differsFromRunning(start, 'port', '6379', settings.port)) return ['port'];
@@ -77,7 +78,7 @@ const BASIC_SETTINGS = [
 ];
 
 function differsFromRunning(
-  start: ComposeServerStart,
+  start: ComposeServerStartup,
   name: string,
   fallback: string,
   runningValue: string | undefined,
@@ -91,9 +92,9 @@ function runsWithOtherPassword(member: ServerMember, { hashPassword }: LiveTopol
   const access = authRulesOf(member);
   const setting = effectiveSetting(member.start, 'requirepass');
   if (!access || hasAclUsers(member) || setting?.isKnown === false) return false;
-  if (!setting) return access.unnamed !== 'open';
-  if (access.unnamed !== 'password') return true;
-  const acceptedPasswords = (access.passwords ?? []).filter(({ user }) => user === 'default');
+  if (!setting) return access.defaultUserAccess !== 'open';
+  if (access.defaultUserAccess !== 'password') return true;
+  const acceptedPasswords = (access.passwordFingerprints ?? []).filter(({ user }) => user === 'default');
   const fileFingerprint = hashPassword(setting.text);
   return (
     fileFingerprint !== undefined &&
@@ -109,15 +110,15 @@ function runsWithOtherMasterLogin(
   const config = node?.evidence?.config;
   const setting = effectiveSetting(start, 'masterauth');
   if (!config || setting?.isKnown === false) return false;
-  return config.masterLogin?.fingerprint !== (setting && hashPassword(setting.text));
+  return config.masterLogin?.passwordFingerprint !== (setting && hashPassword(setting.text));
 }
 
 function runsWithOtherMaster({ node, start }: ServerMember): boolean {
   const setting = effectiveSetting(start, 'replicaof');
-  if (node?.answer.kind !== 'data' || node.answer.cluster || setting?.isKnown === false) return false;
-  const { replication } = node.answer;
+  if (node?.pollResult.kind !== 'data' || node.pollResult.cluster || setting?.isKnown === false) return false;
+  const { replication } = node.pollResult;
   // FAILOVER on its master promotes a replica without any of those commands, but leaves a former history.
-  if (replication.role !== 'replica') return setting !== undefined && replication.former === undefined;
+  if (replication.role !== 'replica') return setting !== undefined && replication.formerHistory === undefined;
   // Bitnami's script writes the master's address in place of its name.
   const isOtherHost = start.command !== undefined && setting?.values[0]?.value !== replication.masterHost;
   return setting === undefined || isOtherHost;
@@ -136,7 +137,7 @@ export function withMisreadSettingsUnknown(
       return { ...member, start: { kind: 'script', why: text('a script decides'), span: undefined } };
     const unknownDirectives = names.map(
       (name): TracedDirective => ({
-        words: [...name.split(' ').map(toUntracedWord), toTracedWord(unknownArbitraryText([]))],
+        words: [...name.split(' ').map(toUntracedWord), toTracedWord(unknownTextPlaceholder([]))],
         origin: { kind: 'image' },
       }),
     );

@@ -22,12 +22,13 @@ export function fileNotInContainerProblem(
   const mountedConfig = member.service.mounts.find(({ target }) => target.endsWith('.conf'));
   return {
     rule: 'missing-file',
-    what: (names) => text('{0} would exit, because its container has no file {1}', names, path),
+    describeForServices: (names) =>
+      text('{0} would exit, because its container has no file {1}', names, path),
     span,
     advice: mountedConfig
       ? text('A file is mounted at {0}.', mountedConfig.target)
       : text('Mount the file there.'),
-    causes: SERVER_EXIT_RULES,
+    causedFindingKinds: SERVER_EXIT_RULES,
   };
 }
 
@@ -37,12 +38,12 @@ export function missingMountSourceProblem(
   member: ComposeMember,
   path: string,
 ): ComposeProblemDetails | undefined {
-  const { machine, members, projects } = setup;
+  const { fileSystem: machine, members, projects } = setup;
   const mount = serviceMountAt(member.service, path);
   if (mount?.kind !== 'bind' || !machine.relative) return undefined;
   const { relative } = machine;
   const source = bindSourceOf(mount, path, machine);
-  const kind = machine.kindOf?.(source);
+  const kind = machine.pathKindOf?.(source);
   if (kind !== 'absent' && kind !== 'emptyFolder') return undefined;
   const folder = projects[0]?.folder ?? '';
   const displayPath = (file: string): string =>
@@ -56,7 +57,7 @@ export function missingMountSourceProblem(
       otherMember.service.name !== member.service.name &&
       member.service.dependsOn.has(otherMember.service.name) &&
       otherMember.start.kind === 'script' &&
-      !otherMember.start.fault &&
+      !otherMember.start.mistake &&
       otherMember.service.mounts.some(
         (otherMount) =>
           otherMount.kind === 'bind' &&
@@ -68,28 +69,32 @@ export function missingMountSourceProblem(
   // The files of one missing folder are one problem.
   const parent = machine.resolve(source, '..');
   const isOutside = relative(folder, source).startsWith('..');
-  const missingPath = isOutside && machine.kindOf?.(parent) === 'absent' ? parent : source;
+  const missingPath = isOutside && machine.pathKindOf?.(parent) === 'absent' ? parent : source;
   const intendedFile = onlyItem(sameNameFiles);
   return {
     rule: 'missing-file',
     // A path outside the project may exist on the machine for which the file is meant.
     isUncertain: isOutside,
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would start without {1}, which does not exist', names, displayPath(missingPath)),
-    span: mount.written?.span ?? mount.span,
+    span: mount.bindSourceOrigin?.span ?? mount.span,
     changes:
       intendedFile && mount.target === path
-        ? remountChanges(member, mount, relative(mount.written?.folder ?? folder, intendedFile))
+        ? remountChanges(member, mount, relative(mount.bindSourceOrigin?.folder ?? folder, intendedFile))
         : [],
     advice:
       sameNameFiles.length > 0
         ? text('A file of that name is {0}.', sameNameFiles.slice(0, 3).map(displayPath).join(', '))
         : text('Create the file, or correct the mount.'),
-    causes: [...SERVER_EXIT_RULES, 'unread-config'],
+    causedFindingKinds: [...SERVER_EXIT_RULES, 'unread-config'],
   };
 }
 
-function remountChanges(member: ComposeMember, { written }: ServiceMount, path: string): ServiceChange[] {
+function remountChanges(
+  member: ComposeMember,
+  { bindSourceOrigin: written }: ServiceMount,
+  path: string,
+): ServiceChange[] {
   const source = path.startsWith('../') ? path : `./${path}`;
   if (!written || /[$:]/.test(source)) return [];
   return [createRewriteChange(member, written.span, source, text('mount {0} instead', source))];
@@ -108,14 +113,14 @@ function findUnusedConfigFile(
 ): UnusedConfigFile | undefined {
   if (
     !isServerMember(member) ||
-    member.start.file ||
+    member.start.configFile ||
     findKnownImageByName(member.baseImage)?.family !== 'official'
   )
     return undefined;
   const [mount, ...otherMounts] = member.service.mounts.filter(
     ({ kind, target }) => kind === 'bind' && target.endsWith('.conf'),
   );
-  const content = mount && otherMounts.length === 0 ? setup.machine.read(mount.source) : undefined;
+  const content = mount && otherMounts.length === 0 ? setup.fileSystem.read(mount.source) : undefined;
   if (!mount || content === undefined || member.start.directives.some(({ origin }) => origin.kind === 'line'))
     return undefined;
   const directives = parseDirectives(content);
@@ -150,7 +155,7 @@ export function unusedConfigProblem(
   const changes: ServiceChange[] = [];
   if (!service.command && !service.entrypoint) {
     const value = [serverProgram, target, ...(unusedFile.isForSentinel ? ['--sentinel'] : [])];
-    changes.push({ kind: 'key', service, path: ['command'], value, replacesStart: true });
+    changes.push({ kind: 'key', service, path: ['command'], value, replacesStartCommand: true });
   } else if (
     program?.spanWithQuotes &&
     !program.isYamlListItem &&
@@ -165,7 +170,8 @@ export function unusedConfigProblem(
   return {
     rule: 'unused-config',
     isUncertain: !unusedFile.setsServerRole,
-    what: (names) => text('{0} would ignore {1}, because the command does not name that file', names, target),
+    describeForServices: (names) =>
+      text('{0} would ignore {1}, because the command does not name that file', names, target),
     span,
     changes,
     advice: text('Make the file the first argument of {0}.', serverProgram),

@@ -15,7 +15,7 @@ import { effectiveSettingText, isServiceScaled, type ServerMember } from '../set
 import { checkEachMember, type StartCheckContext } from './check-context';
 
 export const filePermissionProblems = (context: StartCheckContext): ComposeProblem[] =>
-  checkEachMember(context.nodes, (member) => [
+  checkEachMember(context.serverMembers, (member) => [
     member.start.isSentinel ? sentinelFolderProblem(context, member) : bitnamiFolderProblem(context, member),
     ...unownedFolderProblems(context, member),
   ]);
@@ -40,29 +40,30 @@ function entryPointDropsRoot(context: StartCheckContext, member: ServerMember): 
 
 /** Whether a sentinel is left with a mounted file that it may not write. */
 export function mayBeDeniedConfigWrite(context: StartCheckContext, member: ServerMember): boolean {
-  const { file, folder } = member.start;
-  const { machine } = context.setup;
-  if (context.isLive || file?.mount?.kind !== 'bind' || !entryPointDropsRoot(context, member)) return false;
+  const { configFile: file, workingDir: folder } = member.start;
+  const { fileSystem: machine } = context.setup;
+  if (context.hasLiveTopology || file?.mount?.kind !== 'bind' || !entryPointDropsRoot(context, member))
+    return false;
   const source = bindSourceOf(file.mount, file.path, machine);
   if (machine.isWritableByImageUser?.(source) !== false) return false;
   if (!isRedis8OrLater(context, member)) return !isWithinPath(file.path, folder);
   // The image's entry point takes ownership of the folder of a sentinel's file, unless that has other files.
   return file.mount.target === file.path
     ? ['/', '/etc'].includes(resolveContainerPath(file.path, '..'))
-    : machine.kindOf?.(machine.resolve(source, '..')) !== 'folderOfOne';
+    : machine.pathKindOf?.(machine.resolve(source, '..')) !== 'folderOfOne';
 }
 
 /** From Redis 8 on, the entry point leaves the working folder alone if that has anything but data in it. */
 function takesOwnershipOfWorkingFolder(context: StartCheckContext, member: ServerMember): boolean {
   const { service } = member;
-  const { folder } = member.start;
-  const { machine } = context.setup;
+  const { workingDir: folder } = member.start;
+  const { fileSystem: machine } = context.setup;
   const mount = serviceMountAt(service, folder);
   if (mount?.kind !== 'bind' || !isRedis8OrLater(context, member)) return true;
   const mountedNames = service.mounts
     .filter(({ target }) => target !== folder && isWithinPath(target, folder))
     .map(({ target }) => containerBaseName(target));
-  return [...mountedNames, ...(machine.namesIn?.(bindSourceOf(mount, folder, machine)) ?? [])].every(
+  return [...mountedNames, ...(machine.listFolder?.(bindSourceOf(mount, folder, machine)) ?? [])].every(
     (name) => name.endsWith('.rdb') || name === 'appendonlydir',
   );
 }
@@ -70,7 +71,7 @@ function takesOwnershipOfWorkingFolder(context: StartCheckContext, member: Serve
 /** The entry point makes its user the owner of the working folder, but of no other. */
 function unownedFolderProblems(context: StartCheckContext, member: ServerMember): ComposeProblemDetails[] {
   const { service, start } = member;
-  const { machine } = context.setup;
+  const { fileSystem: machine } = context.setup;
   if (!entryPointDropsRoot(context, member)) return [];
   const logfile = effectiveSettingText(member, 'logfile');
   const folders = [
@@ -78,7 +79,7 @@ function unownedFolderProblems(context: StartCheckContext, member: ServerMember)
     ...(start.isSentinel ? [] : [serverDataFolder(member)]),
   ];
   const mounts = folders.flatMap((folder) =>
-    isWithinPath(folder, start.folder) && takesOwnershipOfWorkingFolder(context, member)
+    isWithinPath(folder, start.workingDir) && takesOwnershipOfWorkingFolder(context, member)
       ? []
       : (serviceMountAt(service, folder) ?? []),
   );
@@ -87,18 +88,18 @@ function unownedFolderProblems(context: StartCheckContext, member: ServerMember)
     .map((mount) => ({
       rule: 'file-permissions',
       setting: mount.target,
-      what: (names) =>
+      describeForServices: (names) =>
         text(
           '{0} would be unable to write to {1} on Linux, where the image’s user does not own that folder',
           names,
           mount.target,
         ),
       span: mount.span,
-      advice: isWithinPath(mount.target, start.folder)
+      advice: isWithinPath(mount.target, start.workingDir)
         ? text('Keep only data in that folder, use a named volume, or make the user 999 its owner.')
         : text(
             'Keep the data and the log in {0}, or make the user 999 the owner of the folder.',
-            start.folder,
+            start.workingDir,
           ),
     }));
 }
@@ -110,11 +111,11 @@ function sentinelFolderProblem(
   context: StartCheckContext,
   member: ServerMember,
 ): ComposeProblemDetails | undefined {
-  const { file, command } = member.start;
-  const { machine } = context.setup;
+  const { configFile: file, command } = member.start;
+  const { fileSystem: machine } = context.setup;
   if (!command || !file?.keepsSavedState || file.mount?.kind !== 'bind') return undefined;
   const sourceFor = ({ start }: ServerMember) =>
-    start.file?.mount && bindSourceOf(start.file.mount, start.file.path, machine);
+    start.configFile?.mount && bindSourceOf(start.configFile.mount, start.configFile.path, machine);
   const source = sourceFor(member) ?? '';
   const isShared =
     isServiceScaled(member, context.setup) ||
@@ -123,12 +124,12 @@ function sentinelFolderProblem(
   if (!isShared && !isDenied) return undefined;
   // Servers that save their roles need sentinels that remember them too.
   const mayCopy = !context.data.some(
-    (one) => one.start.file?.keepsSavedState && !isConfigFileUnwritable(context, one),
+    (one) => one.start.configFile?.keepsSavedState && !isConfigFileUnwritable(context, one),
   );
   return {
     rule: isDenied ? 'file-permissions' : 'shared-data',
     isUncertain: true,
-    what: (names) =>
+    describeForServices: (names) =>
       isDenied
         ? describeUnwritableMountedFile(names)
         : text('{0} would save to the same file as other sentinels, and so get their id at a restart', names),
@@ -139,8 +140,8 @@ function sentinelFolderProblem(
 }
 
 const isConfigFileUnwritable = (
-  { setup: { machine } }: StartCheckContext,
-  { start: { file, folder } }: ServerMember,
+  { setup: { fileSystem: machine } }: StartCheckContext,
+  { start: { configFile: file, workingDir: folder } }: ServerMember,
 ): boolean =>
   file?.mount?.kind === 'bind' &&
   !isWithinPath(file.path, folder) &&
@@ -148,7 +149,7 @@ const isConfigFileUnwritable = (
 
 /** The official images make their user the owner of the data folder. Bitnami's never run as root. */
 function bitnamiFolderProblem(
-  { setup: { machine } }: StartCheckContext,
+  { setup: { fileSystem: machine } }: StartCheckContext,
   member: ServerMember,
 ): ComposeProblemDetails | undefined {
   const { service, start } = member;
@@ -157,12 +158,17 @@ function bitnamiFolderProblem(
   const writesAtStart = ['appendonly', 'cluster-enabled'].some(
     (name) => effectiveSettingText(member, name) === 'yes',
   );
-  if (!start.variables || mount?.kind !== 'bind' || service.resolvedValues.has('user') || !writesAtStart)
+  if (
+    !start.bitnamiVariables ||
+    mount?.kind !== 'bind' ||
+    service.resolvedValues.has('user') ||
+    !writesAtStart
+  )
     return undefined;
   if (machine.isWritableByImageUser?.(mount.source) !== false) return undefined;
   return {
     rule: 'file-permissions',
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would exit on Linux, where the image’s user may not write the mounted folder', names),
     span: mount.span,
     advice: text('Use a named volume, or make the user 1001 the owner of the folder.'),

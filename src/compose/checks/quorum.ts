@@ -44,7 +44,7 @@ const sentinelsIn = memoizeByObject(({ members }: ComposeSetup) =>
 export function quorumProblems(context: StartCheckContext): ComposeProblem[] {
   const { members } = context.setup;
   // If the sentinels are running, the live diagnosis reports a quorum that is too high, and its repair goes into the files.
-  if (context.isLive || !mayHaveReplicaToPromote(context)) return [];
+  if (context.hasLiveTopology || !mayHaveReplicaToPromote(context)) return [];
   const sentinels = sentinelsIn(context.setup);
   const sentinelCountFor = (name: string): number =>
     sentinels.reduce(
@@ -77,7 +77,7 @@ export function quorumProblems(context: StartCheckContext): ComposeProblem[] {
     ),
   ];
   if (possibleSentinels.length === 0) return problems;
-  context.unchecked.push(
+  context.notChecked.push(
     text(
       'the quorum of {0} (it is too high, unless {1} adds sentinels)',
       joinServiceNames(problems.map(({ member }) => member)),
@@ -89,7 +89,7 @@ export function quorumProblems(context: StartCheckContext): ComposeProblem[] {
 
 function quorumTooHighProblem(
   context: StartCheckContext,
-  { member, name, written, destination }: ConfiguredMasterLink,
+  { member, name, setting: written, destination }: ConfiguredMasterLink,
   sentinelCount: number,
 ): ComposeProblem | undefined {
   const [host, port, quorum] = written?.values ?? [];
@@ -117,7 +117,7 @@ function quorumTooHighProblem(
     rule: 'sentinel-quorum',
     setting: name,
     isUncertain: isScalable || mayHaveSentinelsElsewhere,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would never fail over, because the quorum is {1} and “up” starts only {2} sentinels',
         names,
@@ -126,7 +126,7 @@ function quorumTooHighProblem(
       ),
     member,
     span: quorum.spanWithQuotes ?? written?.span,
-    changes: isScalable && !member.start.file?.keepsSavedState ? [scaleChange] : lowerQuorumChanges,
+    changes: isScalable && !member.start.configFile?.keepsSavedState ? [scaleChange] : lowerQuorumChanges,
     advice: text('Start more sentinels, or lower the quorum to {0}.', majority),
   };
 }

@@ -43,7 +43,7 @@ function readListeningPorts(member: ComposeMember): number[] {
   const plainPort = effectiveSettingText(member, 'port') ?? (member.start.isSentinel ? '26379' : '6379');
   const ports = [plainPort, effectiveSettingText(member, 'tls-port')].map(Number).filter((port) => port > 0);
   // Bitnami's variables for TLS are not read.
-  return member.node && (member.start.variables ? member.node.tls : ports.length === 0)
+  return member.node && (member.start.bitnamiVariables ? member.node.tls : ports.length === 0)
     ? [member.node.port]
     : ports;
 }
@@ -70,13 +70,13 @@ export function networkOwnerServiceOf(
 ): ComposeService {
   const name = /^service:(.+)/.exec(service.networkMode)?.[1];
   if (name === undefined) return service;
-  return findMemberOfService(setup, { project: service.project, name })?.service ?? service;
+  return findMemberOfService(setup, { projectName: service.projectName, name })?.service ?? service;
 }
 
 const dnsNamesOf = (owner: ComposeService, { node }: ComposeMember): string[] => [
   ...owner.hostnames,
   ...owner.networks.flatMap(({ aliases }) => aliases),
-  node?.container?.name ?? `${owner.project}-${owner.name}-1`,
+  node?.container?.name ?? `${owner.projectName}-${owner.name}-1`,
 ];
 
 const membersByHost = indexMembersBy((member, setup) => {
@@ -171,7 +171,7 @@ export function resolveComposeAddress(
     const unreadMember = candidates.find(
       (one) =>
         one !== from &&
-        !context.isLive &&
+        !context.hasLiveTopology &&
         one.start.kind === 'script' &&
         sharesNetworkStack(one) &&
         (hasUnknownPart(one.baseImage) || findKnownImageByName(one.baseImage)),
@@ -182,7 +182,7 @@ export function resolveComposeAddress(
     );
   }
   const isDefinedHostAlias =
-    isDockerHostAlias(host) && (extraHost !== undefined || context.live.hasDockerHostAlias);
+    isDockerHostAlias(host) && (extraHost !== undefined || context.liveState.hasDockerHostAlias);
   if (isDefinedHostAlias || hostAddressesOf(context).includes(host)) return resolveOnHost();
   const match = isIpAddress(host)
     ? (firstMatch('fixed', (one) => ownerOf(one).networks.some(({ address }) => address === host)) ??
@@ -193,7 +193,7 @@ export function resolveComposeAddress(
   if (match) return match;
   // Whatever else works now, such as a link or a name of the host, is taken to go on working.
   const member = context.memberOf(nodeAtWorkingAddress(context, host, port));
-  const isInternal = [...context.live.networks.values()].some(({ subnet }) => isInSubnet(host, subnet));
+  const isInternal = [...context.liveState.networks.values()].some(({ subnet }) => isInSubnet(host, subnet));
   if (member && !isInternal) return { kind: 'fixed', member };
   const service = findServiceByHost(context, from, host);
   if (service && !isServerMember(service) && !service.node) return { kind: 'unknown', service };
@@ -226,7 +226,7 @@ function mayGetHostFromUnsetVariable(
 }
 
 /** The addresses at which a container finds the machine. */
-function hostAddressesOf({ live, setup, isLive }: StartCheckContext): string[] {
+function hostAddressesOf({ liveState: live, setup, hasLiveTopology: isLive }: StartCheckContext): string[] {
   const declaredGateways = composeNetworksIn(setup).flatMap(
     ({ subnet, gateway }) => gateway ?? (subnet ? firstAddressOfSubnet(subnet) : []),
   );
@@ -310,25 +310,25 @@ function resolvesNameToMember(
 
 /** The addresses by which a node is connected to its master, or to the other nodes of its cluster. */
 export function connectedPeerAddresses({
-  answer,
+  pollResult,
 }: NodeSnapshot): { readonly host: string; readonly port: number }[] {
-  if (answer.kind === 'sentinel')
-    return answer.views.flatMap(({ flags, masterIp, masterPort }) =>
+  if (pollResult.kind === 'sentinel')
+    return pollResult.masterViews.flatMap(({ flags, masterIp, masterPort }) =>
       flags.join() === 'master' ? { host: masterIp, port: masterPort } : [],
     );
-  if (answer.kind !== 'data') return [];
-  const { cluster, replication } = answer;
+  if (pollResult.kind !== 'data') return [];
+  const { cluster, replication } = pollResult;
   if (cluster)
     return cluster.peers.flatMap(({ id, ip, port, linkConnected }) =>
       linkConnected && id !== cluster.myId ? { host: ip, port } : [],
     );
-  return replication.role === 'replica' && replication.link === 'up'
+  return replication.role === 'replica' && replication.linkStatus === 'up'
     ? [{ host: replication.masterHost, port: replication.masterPort }]
     : [];
 }
 
 function nodeAtWorkingAddress(
-  { live: { topology } }: StartCheckContext,
+  { liveState: { topology } }: StartCheckContext,
   host: string,
   port: number,
 ): NodeSnapshot | undefined {

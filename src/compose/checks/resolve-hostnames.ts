@@ -9,11 +9,11 @@ import { configuredMasterLinksIn } from './links';
 
 /** Since Redis 6.2, a sentinel exits at once if it is given a host name without `sentinel resolve-hostnames yes`. */
 export function sentinelResolveHostnamesProblems(context: StartCheckContext): ComposeProblem[] {
-  const announcedHosts = context.nodes.flatMap(
+  const announcedHosts = context.serverMembers.flatMap(
     (one) =>
       effectiveSettingText(one, one.start.isSentinel ? 'sentinel announce-ip' : 'replica-announce-ip') ?? [],
   );
-  return configuredMasterLinksIn(context).flatMap(({ member, written, destination }) => {
+  return configuredMasterLinksIn(context).flatMap(({ member, setting: written, destination }) => {
     // A name that leads nowhere has to change anyway.
     const monitoredHost =
       destination && destination.kind !== 'nowhere' ? written?.values[0]?.value : undefined;
@@ -27,10 +27,11 @@ export function sentinelResolveHostnamesProblems(context: StartCheckContext): Co
     return toMemberProblems(member, {
       rule: 'sentinel-resolve-hostnames',
       isUncertain: versionInImageTag(member.baseImage) === undefined,
-      what: (names) => text('{0} would not be allowed to resolve the host name “{1}”', names, host),
+      describeForServices: (names) =>
+        text('{0} would not be allowed to resolve the host name “{1}”', names, host),
       span: written?.span,
       changes: [createSettingChange(member, 'sentinel resolve-hostnames', ['yes'])],
-      causes: [...SERVER_EXIT_RULES, 'unreachable-replica'],
+      causedFindingKinds: [...SERVER_EXIT_RULES, 'unreachable-replica'],
     });
   });
 }

@@ -13,7 +13,7 @@ import { masterLinkProblems, masterlessLinkProblem } from './link-problems';
 import { type ConfiguredMasterLink, configuredMasterLinksIn } from './links';
 
 export interface NextStartRoles {
-  readonly links: readonly ConfiguredMasterLink[];
+  readonly masterLinks: readonly ConfiguredMasterLink[];
   /** The node that would be master at the next start, with the files as they are. */
   readonly predictedMaster: ComposeMember | undefined;
   /** The node that should be master. */
@@ -23,7 +23,8 @@ export interface NextStartRoles {
 export function predictRoles(context: StartCheckContext): NextStartRoles {
   const links = configuredMasterLinksIn(context);
   const { currentMaster } = context;
-  if (!context.isLive) return { links, predictedMaster: context.group.master, master: context.group.master };
+  if (!context.hasLiveTopology)
+    return { masterLinks: links, predictedMaster: context.group.master, master: context.group.master };
   // A server that a script starts is taken to keep its role.
   const startsAsMaster = (member: ComposeMember): boolean =>
     isServerMember(member)
@@ -35,16 +36,17 @@ export function predictRoles(context: StartCheckContext): NextStartRoles {
     mostCommon(linkedMasters) ??
     (currentMaster && startsAsMaster(currentMaster) ? currentMaster : onlyItem(masters));
   if (!currentMaster || !predictedMaster)
-    return { links, predictedMaster, master: currentMaster ?? predictedMaster };
+    return { masterLinks: links, predictedMaster, master: currentMaster ?? predictedMaster };
   const isCurrentMasterSavedInFiles = links.some(
-    ({ member, destination }) => member.start.file?.keepsSavedState && destination?.member === currentMaster,
+    ({ member, destination }) =>
+      member.start.configFile?.keepsSavedState && destination?.member === currentMaster,
   );
   const onlyCurrentMasterKeepsData =
     isServerMember(currentMaster) &&
     nextContainerKeepsKeys(currentMaster) &&
     wouldStartWithOutdatedData(context, predictedMaster);
   return {
-    links,
+    masterLinks: links,
     predictedMaster,
     master:
       startsAsMaster(currentMaster) || isCurrentMasterSavedInFiles || onlyCurrentMasterKeepsData
@@ -60,9 +62,9 @@ function wouldStartWithOutdatedData(context: StartCheckContext, member: ComposeM
 }
 
 export function roleProblems(context: StartCheckContext, roles: NextStartRoles): ComposeProblem[] {
-  const { links, predictedMaster, master } = roles;
+  const { masterLinks: links, predictedMaster, master } = roles;
   if (!master)
-    return context.isLive
+    return context.hasLiveTopology
       ? []
       : links.flatMap((link) => toMemberProblems(link.member, masterlessLinkProblem(context, link)));
   const problems = masterLinkProblems(context, master);
@@ -75,13 +77,13 @@ export function roleProblems(context: StartCheckContext, roles: NextStartRoles):
     isServerMember(master) &&
     nextContainerKeepsKeys(master);
   const hasUnreadNode = context.runningNodes.some(
-    ({ id, container }) => container && !context.nodes.some(({ node }) => node?.id === id),
+    ({ id, container }) => container && !context.serverMembers.some(({ node }) => node?.id === id),
   );
   const cannotEditAll = hasUnreadNode || problems.some(({ changes }) => changes.length === 0);
   return toMemberProblems(predictedMaster, {
     rule: losesData ? 'data-loss' : 'conflicting-master',
     setting: serviceNameOf(master),
-    what: (names) =>
+    describeForServices: (names) =>
       losesData
         ? describeOutdatedMaster(names, [master])
         : text(
@@ -90,7 +92,7 @@ export function roleProblems(context: StartCheckContext, roles: NextStartRoles):
             serviceNameOf(master),
           ),
     losesData,
-    span: links.find(({ member }) => member === master)?.written?.span,
+    span: links.find(({ member }) => member === master)?.setting?.span,
     changes: cannotEditAll ? [] : problems.flatMap(({ changes }) => changes),
     advice: failBackAdvice(predictedMaster),
   });
@@ -119,7 +121,7 @@ function masterStartsEmptyProblem(
     (one) =>
       one !== master &&
       nextContainerKeepsKeys(one) &&
-      (!context.isLive || (one.node && keyCountOf(one.node) > 0)),
+      (!context.hasLiveTopology || (one.node && keyCountOf(one.node) > 0)),
   );
   if (!isServerMember(master) || replicasWithData.length === 0 || lacksConfiguredAofFile(master))
     return undefined;
@@ -128,10 +130,10 @@ function masterStartsEmptyProblem(
   return {
     rule: 'data-loss',
     setting: joinServiceNames(replicasWithData),
-    isUncertain: !context.isLive,
-    what: (names) => describeOutdatedMaster(names, replicasWithData),
+    isUncertain: !context.hasLiveTopology,
+    describeForServices: (names) => describeOutdatedMaster(names, replicasWithData),
     losesData: true,
-    advice: !context.isLive
+    advice: !context.hasLiveTopology
       ? text('Let {0} save its data to a volume at {1}.', serviceNameOf(master), serverDataFolder(master))
       : nextContainerKeepsKeys(master)
         ? failBackAdvice(master)

@@ -11,7 +11,11 @@ import {
   settingValuesOfLaterReleases,
 } from '../../core/model/config/known-settings';
 import { serverSupports } from '../../core/model/images/server-capabilities';
-import { isVersionAtLeast, parseRelease, versionInImageTag } from '../../core/model/images/server-version';
+import {
+  isVersionAtLeast,
+  parseMajorMinorVersion,
+  versionInImageTag,
+} from '../../core/model/images/server-version';
 import { isSecretName } from '../../core/model/mask';
 import { type Text, text } from '../../core/model/text';
 import { sourceSpanOf } from '../../core/startup/traced';
@@ -47,12 +51,12 @@ export const invalidSettingProblem = (
   setting:
     line &&
     (/pass/.test(splitDirective(line).name) ? splitDirective(line).name : settingNameOfDirective(line)),
-  what: (names) => text('{0} would exit, because {1}', names, why),
+  describeForServices: (names) => text('{0} would exit, because {1}', names, why),
   span:
     line && sourceSpanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
   changes,
   advice,
-  causes: SERVER_EXIT_RULES,
+  causedFindingKinds: SERVER_EXIT_RULES,
 });
 
 const describePossibleExit = (names: string, why: Text, lastKnownVersion: string): Text =>
@@ -69,7 +73,7 @@ export function wrongSettingValuesProblem(
   line: TracedDirective,
 ): ComposeProblemDetails | undefined {
   const { name, values } = splitDirective(line);
-  const { counts, words: listedWords, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
+  const { valueCounts: counts, allowedWords: listedWords, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
   const allowedWords = listedWords && [
     ...listedWords,
     ...settingValuesOfLaterReleases(name, versionInImageTag(member.baseImage)),
@@ -85,7 +89,7 @@ export function wrongSettingValuesProblem(
     ...invalidSettingProblem(line, why, advice),
     ...(lastKnownVersion && {
       isUncertain: true,
-      what: (names) => describePossibleExit(names, why, lastKnownVersion),
+      describeForServices: (names) => describePossibleExit(names, why, lastKnownVersion),
     }),
   });
   if (values.length > Math.max(...counts) && !counts.includes(OPEN_ENDED_VALUE_COUNT))
@@ -153,14 +157,15 @@ export function settingNewerThanImageProblem(
   line: TracedDirective,
 ): ComposeProblemDetails | undefined {
   const { name } = splitDirective(line);
-  const { major = 0, minor = 0 } = parseRelease(KNOWN_SETTINGS.get(name)?.after ?? '') ?? {};
+  const { major = 0, minor = 0 } =
+    parseMajorMinorVersion(KNOWN_SETTINGS.get(name)?.addedAfterVersion ?? '') ?? {};
   const version = versionInImageTag(member.baseImage);
   if (version?.product !== 'redis' || isVersionAtLeast(version, major, minor + 1) || major === 0)
     return undefined;
   return {
     rule: 'unknown-setting',
     setting: name,
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would probably exit, because {1} does not have the setting “{2}”',
         names,
@@ -190,7 +195,7 @@ export function unknownSettingProblem(
   return {
     rule: 'unknown-setting',
     setting: closestName,
-    what: (names) =>
+    describeForServices: (names) =>
       lastKnownVersion
         ? describePossibleExit(names, why, lastKnownVersion)
         : mayQuoteName

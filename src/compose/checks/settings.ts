@@ -48,8 +48,10 @@ const ignoringValues = (
   },
 });
 
-const replicaFacts = ({ answer }: NodeSnapshot) =>
-  answer.kind === 'data' && answer.replication.role === 'replica' ? answer.replication : undefined;
+const replicaFacts = ({ pollResult }: NodeSnapshot) =>
+  pollResult.kind === 'data' && pollResult.replication.role === 'replica'
+    ? pollResult.replication
+    : undefined;
 
 /** The settings of data nodes that repairs change, or that decide whether nodes find each other. */
 const DATA_NODE_SETTINGS: readonly ComparedSetting[] = [
@@ -76,11 +78,11 @@ const DATA_NODE_SETTINGS: readonly ComparedSetting[] = [
   {
     name: 'repl-backlog-size',
     defaultValue: undefined,
-    runningValueOf: ({ answer }) =>
-      answer.kind === 'data' &&
-      answer.replication.role === 'master' &&
-      answer.replication.backlogSize > DEFAULT_BACKLOG_BYTES
-        ? answer.replication.backlogSize
+    runningValueOf: ({ pollResult }) =>
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'master' &&
+      pollResult.replication.backlogSize > DEFAULT_BACKLOG_BYTES
+        ? pollResult.replication.backlogSize
         : undefined,
   },
   {
@@ -93,8 +95,8 @@ const DATA_NODE_SETTINGS: readonly ComparedSetting[] = [
   {
     name: 'appendonly',
     defaultValue: 'no',
-    runningValueOf: ({ answer }) =>
-      answer.kind === 'data' && answer.server.appendOnlyFile ? 'yes' : undefined,
+    runningValueOf: ({ pollResult }) =>
+      pollResult.kind === 'data' && pollResult.server.isAofEnabled ? 'yes' : undefined,
   },
 ];
 
@@ -109,7 +111,8 @@ function comparedSentinelSettings(masterName: string): ComparedSetting[] {
   ): ComparedSetting => ({
     name: `sentinel ${setting} ${masterName}`,
     defaultValue,
-    runningValueOf: ({ evidence }) => evidence?.monitored?.find(({ name }) => name === masterName)?.[field],
+    runningValueOf: ({ evidence }) =>
+      evidence?.monitoredMasters?.find(({ name }) => name === masterName)?.[field],
   });
   return [
     monitoredSetting('down-after-milliseconds', '30000', 'downAfterMs'),
@@ -133,14 +136,16 @@ const SETTING_REPAIRS: readonly RepairKind[] = [
  * The values that the repairs of the present findings would set, by node id and setting. Advice and choices count only
  * if named.
  */
-function plannedRepairValues({ live }: StartCheckContext): Map<string, { value: string; finding: Finding }> {
+function plannedRepairValues({
+  liveState: live,
+}: StartCheckContext): Map<string, { value: string; finding: Finding }> {
   const relevantFindings = live.findings.filter(
     (candidate) =>
       (candidate.severity !== 'info' && !isAboutDeliberateSetting(candidate)) ||
-      live.repaired.some(({ id }) => id === candidate.id),
+      live.repairedFindings.some(({ id }) => id === candidate.id),
   );
   const entries = relevantFindings.flatMap((finding) => {
-    const repair = finding.remedy.kind === 'action' ? finding.remedy.repair : finding.withheld;
+    const repair = finding.remedy.kind === 'action' ? finding.remedy.repair : finding.repairOnRequest;
     const result =
       repair && live.topology && SETTING_REPAIRS.includes(repair.kind)
         ? planRepair(repair, live.topology, new Map())
@@ -165,10 +170,10 @@ const normalizeValue = (value: string): string =>
 
 export function runtimeSettingProblems(context: StartCheckContext): ComposeProblem[] {
   const plannedByKey = plannedRepairValues(context);
-  return checkEachMember(context.nodes, (member) => {
+  return checkEachMember(context.serverMembers, (member) => {
     const { node, start } = member;
     // The settings that we have changed to hold off a failover are not meant to last.
-    if (!node || node.evidence?.hold) return [];
+    if (!node || node.evidence?.promotionBlock) return [];
     const comparedSettings = start.isSentinel
       ? monitoredMasterNames(node).flatMap(comparedSentinelSettings)
       : DATA_NODE_SETTINGS;
@@ -187,7 +192,10 @@ export function runtimeSettingProblems(context: StartCheckContext): ComposeProbl
         );
         if (!problem) return [];
         if (plannedValue)
-          return { ...problem, causes: [plannedValue.finding.rule] as ComposeProblemDetails['causes'] };
+          return {
+            ...problem,
+            causedFindingKinds: [plannedValue.finding.rule] as ComposeProblemDetails['causedFindingKinds'],
+          };
         if (
           context.wasSettingChangedOnAdvice(member, comparedSetting.name) &&
           !context.wasSettingRepaired(member, comparedSetting.name)
@@ -195,7 +203,7 @@ export function runtimeSettingProblems(context: StartCheckContext): ComposeProbl
           return [];
         if (mayAdoptRunningValue(context, member, comparedSetting.name, problem))
           return { ...problem, isRuntimeDifference: true };
-        context.differences.push(
+        context.runtimeDifferences.push(
           text(
             'why {0} runs with “{1}”, unlike its files',
             serviceNameOf(member),
@@ -222,7 +230,7 @@ function mayAdoptRunningValue(
   name: string,
   problem: ComposeProblemDetails,
 ): boolean {
-  const isJustRepaired = context.live.repaired.some(
+  const isJustRepaired = context.liveState.repairedFindings.some(
     ({ remedy, nodes }) =>
       remedy.kind === 'action' &&
       SETTING_REPAIRS.includes(remedy.repair.kind) &&
@@ -277,7 +285,7 @@ function runtimeChangeProblem(
   return {
     rule: 'runtime-change',
     setting: directive,
-    what: (names) =>
+    describeForServices: (names) =>
       isUnset
         ? text('{0} would start with “{1}” again', names, startSetting)
         : text('{0} would start with “{1}” instead of {2}', names, startSetting, wantedText),
@@ -293,6 +301,8 @@ function runtimeChangeProblem(
 }
 
 function productDefault({ node }: ServerMember, name: string): string | undefined {
-  if (name !== 'repl-backlog-size' || node?.answer.kind !== 'data') return undefined;
-  return String(node.answer.server.product === 'valkey' ? 10 * DEFAULT_BACKLOG_BYTES : DEFAULT_BACKLOG_BYTES);
+  if (name !== 'repl-backlog-size' || node?.pollResult.kind !== 'data') return undefined;
+  return String(
+    node.pollResult.server.product === 'valkey' ? 10 * DEFAULT_BACKLOG_BYTES : DEFAULT_BACKLOG_BYTES,
+  );
 }

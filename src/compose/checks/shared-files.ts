@@ -73,11 +73,11 @@ export function sharedClusterConfigProblem(
   if (!isFileShared(context, member, context.data, clusterConfigPath)) return undefined;
   return {
     rule: 'shared-data',
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would share one nodes.conf, which only the first node to start can use', names),
     span: serviceMountAt(member.service, clusterConfigPath(member))?.span,
     advice: text('Give each node a volume or a folder of its own at {0}.', serverDataFolder(member)),
-    causes: SERVER_EXIT_RULES,
+    causedFindingKinds: SERVER_EXIT_RULES,
   };
 }
 
@@ -98,7 +98,7 @@ export function sharedDataFileProblems(context: StartCheckContext): ComposeProbl
     rule: 'shared-data',
     setting: isAofConfigured(member) ? 'appendfilename' : 'dbfilename',
     isUncertain: true,
-    what: (names) =>
+    describeForServices: (names) =>
       isAofConfigured(member)
         ? text(
             '{0} would share one append-only file, so a restart may load writes twice, or lose them',

@@ -40,7 +40,10 @@ function leaveToUserIfHasKeys(
     'It has keys, which it may lose with other settings. Use {0} first.',
     userActionTitle('backUp'),
   );
-  return { ...problem, changes: problem.changes.map((change) => ({ ...change, isForUser: manualReason })) };
+  return {
+    ...problem,
+    changes: problem.changes.map((change) => ({ ...change, manualInstruction: manualReason })),
+  };
 }
 
 function startProblemOf(
@@ -56,7 +59,7 @@ function startProblemOf(
       ? fileNotInContainerProblem(member, start.path, start.span)
       : missingMountSourceProblem(context, member, start.path);
   if (start.kind !== 'script') return undefined;
-  const { fault, span } = start;
+  const { mistake: fault, span } = start;
   switch (fault?.kind) {
     case 'unreadFile':
       return missingMountSourceProblem(context, member, fault.path);
@@ -67,9 +70,9 @@ function startProblemOf(
     case 'noValue':
       if (!KNOWN_SETTINGS.has(fault.option.replace(/^--/, '').toLowerCase()))
         return valueJoinedToOptionProblem(span, fault.option);
-      return context.isLive ? undefined : missingValueProblem(member, span, fault);
+      return context.hasLiveTopology ? undefined : missingValueProblem(member, span, fault);
     case 'replacedMount':
-      return context.isLive ? undefined : replacedMountProblem(span, fault.path);
+      return context.hasLiveTopology ? undefined : replacedMountProblem(span, fault.path);
     case 'foldedDocument':
       return foldedHeredocProblem(context, member, span);
     case 'carriageReturn':
@@ -77,10 +80,11 @@ function startProblemOf(
         rule: 'line-break',
         // Git may have written the Windows line breaks on this machine only.
         isUncertain: true,
-        what: (names) => text('{0} would not start, because its script has Windows line ends', names),
+        describeForServices: (names) =>
+          text('{0} would not start, because its script has Windows line ends', names),
         span,
         advice: text('Save the script with LF line ends, and add “*.sh eol=lf” to .gitattributes.'),
-        causes: SERVER_EXIT_RULES,
+        causedFindingKinds: SERVER_EXIT_RULES,
       };
     default:
       return undefined;
@@ -89,7 +93,7 @@ function startProblemOf(
 
 /** Notepad and Windows PowerShell write a byte order mark, and the server takes it for a part of the first word. */
 function byteOrderMarkProblem(
-  { setup: { machine } }: StartCheckContext,
+  { setup: { fileSystem: machine } }: StartCheckContext,
   member: ComposeMember,
   span: SourceSpan,
 ): ComposeProblemDetails {
@@ -105,7 +109,7 @@ const replacedMountProblem = (span: SourceSpan | undefined, path: string): Compo
   setting: path,
   // The script may go on without that command.
   isUncertain: true,
-  what: (names) =>
+  describeForServices: (names) =>
     text('{0} would fail to replace {1}, as “sed -i” does, because that file is a mount', names, path),
   span,
   advice: text('Write the result to another file, such as one in /tmp, and start the server with that.'),
@@ -118,18 +122,18 @@ function foldedHeredocProblem(
   span: SourceSpan | undefined,
 ): ComposeProblemDetails {
   const start = span?.scalar?.start ?? -1;
-  const isFolded = span && setup.machine.read(span.file)?.[start] === '>';
+  const isFolded = span && setup.fileSystem.read(span.file)?.[start] === '>';
   const description = text('begin the block with “|” instead of “>”');
   return {
     rule: 'line-break',
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would not get its here-document, because YAML folds those lines into one', names),
     span,
     changes: isFolded
       ? [createRewriteChange(member, { file: span.file, start, end: start + 1 }, '|', description)]
       : [],
     advice: text('Write the script in a block that begins with “|”.'),
-    causes: SERVER_EXIT_RULES,
+    causedFindingKinds: SERVER_EXIT_RULES,
   };
 }
 
@@ -161,7 +165,7 @@ const missingValueProblem = (
     !isLast ||
     !/^--(?:requirepass|masterauth|port|replicaof|slaveof|cluster-)/.test(option) ||
     hasDollarInDefinition(member),
-  what: (names) =>
+  describeForServices: (names) =>
     isLast
       ? text('{0} would exit, because a value is missing after “{1}”', names, option)
       : text('{0} would exit, or take the next option for the missing value of “{1}”', names, option),
@@ -175,7 +179,7 @@ const hasDollarInDefinition = ({ service }: ComposeMember): boolean =>
 /** Compose starts no shell for a command, and drops what follows `&&`, `;` or `|`. */
 function missingShellProblem(member: ComposeMember): ComposeProblemDetails | undefined {
   const { service, start } = member;
-  const { key, chars = [] } = service.droppedCommand ?? {};
+  const { key, chars = [] } = service.droppedCommandPart ?? {};
   if (!key || !/(?:redis|valkey)-(?:server|sentinel)|--cluster\s+create/.test(tracedTextToString(chars)))
     return undefined;
   const node = service.definitions.map((map) => yamlNodeAt(map, key)).findLast(Boolean);
@@ -188,7 +192,7 @@ function missingShellProblem(member: ComposeMember): ComposeProblemDetails | und
     !/^\S*sh\s/.test(script);
   return {
     rule: 'missing-shell',
-    what: (names) =>
+    describeForServices: (names) =>
       text(
         '{0} would run only the beginning of the command, because no shell reads “{1}”',
         names,
@@ -196,16 +200,16 @@ function missingShellProblem(member: ComposeMember): ComposeProblemDetails | und
       ),
     span: sourceSpanOf(chars.slice(0, 2)),
     changes: canWrap
-      ? [{ kind: 'key', service, path: [key], value: ['sh', '-c', script], replacesStart: true }]
+      ? [{ kind: 'key', service, path: [key], value: ['sh', '-c', script], replacesStartCommand: true }]
       : [],
     advice: text('Give the whole command to “sh -c”, as one argument.'),
-    causes: ['cluster-never-created', ...SERVER_EXIT_RULES],
+    causedFindingKinds: ['cluster-never-created', ...SERVER_EXIT_RULES],
   };
 }
 
 /** Checks a mounted script that is started by its name. */
 function notExecutableProblem(
-  { setup: { machine } }: StartCheckContext,
+  { setup: { fileSystem: machine } }: StartCheckContext,
   member: ComposeMember,
 ): ComposeProblemDetails | undefined {
   const { service } = member;
@@ -224,11 +228,12 @@ function notExecutableProblem(
     rule: 'file-permissions',
     // Windows shows every file as executable.
     isUncertain: true,
-    what: (names) => text('{0} would not start, because {1} is not executable', names, program.value),
+    describeForServices: (names) =>
+      text('{0} would not start, because {1} is not executable', names, program.value),
     span: program.spanWithQuotes,
     changes: shell ? startWithShellChanges(shell, member, program, path, machine) : [],
     advice: text('Run “chmod +x” on it, and commit that.'),
-    causes: SERVER_EXIT_RULES,
+    causedFindingKinds: SERVER_EXIT_RULES,
   };
 }
 
@@ -279,27 +284,27 @@ function lineBreakProblem(
     isUncertain:
       !group.setupHelpers.includes(member) &&
       !/--(?:replicaof|slaveof|sentinel|cluster-enabled)\b/.test(lines),
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would run a command without its last arguments, because a line break ends it', names),
     span,
     changes: canJoin
       ? [createRewriteChange(member, linesSpan, joined, text('join the lines of the command'))]
       : [],
     advice: text('Write the command on one line.'),
-    causes: ['cluster-never-created', 'not-in-cluster', ...SERVER_EXIT_RULES],
+    causedFindingKinds: ['cluster-never-created', 'not-in-cluster', ...SERVER_EXIT_RULES],
   };
 }
 
 /** Bitnami's scripts refuse to start a server without a password, unless they are allowed to. */
 function missingPasswordProblem(member: ServerMember): ComposeProblemDetails | undefined {
-  const { variables, isSentinel } = member.start;
+  const { bitnamiVariables: variables, isSentinel } = member.start;
   if (!variables?.hasStandardScriptPaths || variables.allowsEmptyPassword || isSentinel || member.node)
     return undefined;
   if (variables.tracedValue('PASSWORD').some(({ char }) => char !== '')) return undefined;
   const name = `${variables.image.product.toUpperCase()}_PASSWORD`;
   return {
     rule: 'missing-value',
-    what: (names) =>
+    describeForServices: (names) =>
       text('{0} would exit, because the image needs {1} or ALLOW_EMPTY_PASSWORD=yes', names, name),
     advice: text('Set one of the two.'),
   };

@@ -41,7 +41,8 @@ export function undefinedReferenceProblems({ setup, group }: StartCheckContext):
         setting: name,
         // The file may be meant to be given together with another one.
         isUncertain: true,
-        what: (names) => text('{0} would not start, because the project does not define {1}', names, name),
+        describeForServices: (names) =>
+          text('{0} would not start, because the project does not define {1}', names, name),
         span,
         advice: adviceFor(name),
       }));

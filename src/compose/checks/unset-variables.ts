@@ -19,7 +19,7 @@ function writesUnknownValue(change: ServiceChange): boolean {
     return change.values?.some((one) => typeof one === 'string' && hasUnknownPart(one)) === true;
   return (
     change.kind === 'key' &&
-    !change.replacesStart &&
+    !change.replacesStartCommand &&
     hasUnknownPart(JSON.stringify(change.value).replace(/\$\{[^}]*\}/g, ''))
   );
 }
@@ -35,7 +35,7 @@ const hasUnreadServer = memoizeByObject(({ members }: ComposeSetup) =>
   ),
 );
 
-export function withoutGuessedProblems(
+export function withoutProblemsFromUnsetVariables(
   context: StartCheckContext,
   problems: readonly ComposeProblem[],
 ): ComposeProblem[] {
@@ -70,6 +70,6 @@ export function withoutGuessedProblems(
 
 /** Says why a value is unknown, for the list of things that were not checked. */
 export const whyValueUnknown = (words: readonly TracedWord[]): Text =>
-  words.some(({ chars }) => chars.some(({ isUnknown, unset }) => isUnknown && unset))
+  words.some(({ chars }) => chars.some(({ isUnknown, unsetVariableName: unset }) => isUnknown && unset))
     ? text('a variable is not set')
     : text('a script decides');

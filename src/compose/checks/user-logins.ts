@@ -25,7 +25,7 @@ export interface MasterLoginLink {
   readonly member: ServerMember;
   /** Set if the member is a sentinel. */
   readonly masterName: string | undefined;
-  readonly to: ServerMember;
+  readonly target: ServerMember;
 }
 
 type LinkCommand = (typeof REPLICA_TO_MASTER_COMMANDS | typeof SENTINEL_TO_DATA_NODE_COMMANDS)[number];
@@ -60,10 +60,10 @@ const requiredCommandsOf = ({ start }: ServerMember): readonly LinkCommand[] =>
 const reportedLogin = ({ node }: ServerMember, masterName: string | undefined): MaskedLogin | undefined =>
   masterName === undefined
     ? node?.evidence?.config?.masterLogin
-    : node?.evidence?.file?.logins.find(({ name }) => name === masterName);
+    : node?.evidence?.sentinelConfigFile?.logins.find(({ name }) => name === masterName);
 
 /** Every word of the files that may be a password. */
-const possiblePasswords = ({ nodes }: StartCheckContext): TracedWord[] =>
+const possiblePasswords = ({ serverMembers: nodes }: StartCheckContext): TracedWord[] =>
   nodes.flatMap(({ start }) =>
     start.directives.flatMap(({ words }) =>
       words.slice(1).map((word) => (word.value.startsWith('>') ? toTracedWord(word.chars.slice(1)) : word)),
@@ -72,7 +72,7 @@ const possiblePasswords = ({ nodes }: StartCheckContext): TracedWord[] =>
 
 /** The user whose password a node sends without a name, as far as the files show. */
 export function findLoginOfUserWithPassword(
-  { member, to }: MasterLoginLink,
+  { member, target: to }: MasterLoginLink,
   password: TracedWord,
 ): RequiredLogin | undefined {
   const users = directivesNamed(to.start, 'user').map(({ words }) => words.slice(1));
@@ -113,48 +113,54 @@ export function findLoginOfUserWithPassword(
  */
 export function loginThatRepairWouldSet(
   context: StartCheckContext,
-  { member, masterName, to }: MasterLoginLink,
+  { member, masterName, target: to }: MasterLoginLink,
   fileLogin: MaskedLogin | undefined,
 ): RequiredLogin | undefined {
   const access = authRulesOf(to);
   const currentLogin = reportedLogin(member, masterName);
-  if (!access?.passwords || !findLoginProblem(access, currentLogin) || !findLoginProblem(access, fileLogin))
+  if (
+    !access?.passwordFingerprints ||
+    !findLoginProblem(access, currentLogin) ||
+    !findLoginProblem(access, fileLogin)
+  )
     return undefined;
   const users = (access.users ?? []).flatMap((name) => {
     const deniedCommands =
       to.node?.evidence?.deniedCommands?.find(({ user }) => user === name)?.commands ?? [];
     if (requiredCommandsOf(member).some((command) => deniedCommands.includes(command))) return [];
-    const hashes = (access.passwords ?? []).flatMap((one) => (one.user === name ? one.fingerprint : []));
+    const hashes = (access.passwordFingerprints ?? []).flatMap((one) =>
+      one.user === name ? one.fingerprint : [],
+    );
     return {
       name,
-      hashes,
+      passwordHashes: hashes,
       canWrite: !SAMPLE_WRITE_COMMANDS.every((command) => deniedCommands.includes(command)),
     };
   });
   const words = possiblePasswords(context).filter(isFullyKnownWord);
   const passwords = words.map(({ value }) => ({
     password: value,
-    hash: context.live.hashPassword(value) ?? '',
+    hash: context.liveState.hashPassword(value) ?? '',
     source: 'file' as const,
   }));
-  const peerLogins = context.nodes.flatMap((one) =>
+  const peerLogins = context.serverMembers.flatMap((one) =>
     one === member ? [] : (reportedLogin(one, masterName) ?? []),
   );
   const choice = chooseLinkLogin({
     users,
     passwords,
-    current: {
+    currentLogin: {
       user: currentLogin?.user,
-      password: passwords.find(({ hash }) => hash === currentLogin?.fingerprint)?.password,
+      password: passwords.find(({ hash }) => hash === currentLogin?.passwordFingerprint)?.password,
     },
     peerUsers: peerLogins.map(({ user = 'default' }) => user),
   });
-  if (!choice?.isMeantForLinks) return undefined;
+  if (!choice?.isDedicatedLinkUser) return undefined;
   // A user that only the running server has would be gone at the next start.
   const isUserDefinedInFiles =
     directivesNamed(to.start, `user ${choice.user}`).length > 0 ||
     effectiveSettingText(to, 'aclfile') !== undefined;
-  const password = words.find(({ value }) => value === choice.secret.password);
+  const password = words.find(({ value }) => value === choice.discoveredPassword.password);
   return isUserDefinedInFiles
     ? { user: choice.user === 'default' ? undefined : choice.user, password }
     : undefined;
@@ -168,13 +174,14 @@ export function findWorkingRunningLogin(
   const login = reportedLogin(member, masterName);
   // A sentinel that cannot save does not show its login.
   const isLoginReliable =
-    masterName === undefined || !context.live.findings.some(({ rule }) => rule === 'unwritable-file');
-  if (!login?.fingerprint || !isLoginReliable || context.seriousFindingsOf(member).length > 0)
+    masterName === undefined || !context.liveState.findings.some(({ rule }) => rule === 'unwritable-file');
+  if (!login?.passwordFingerprint || !isLoginReliable || context.seriousFindingsOf(member).length > 0)
     return undefined;
   const passwords = possiblePasswords(context);
   return {
     user: login.user,
     password:
-      passwords.find(({ value }) => context.live.hashPassword(value) === login.fingerprint) ?? 'hidden',
+      passwords.find(({ value }) => context.liveState.hashPassword(value) === login.passwordFingerprint) ??
+      'hidden',
   };
 }

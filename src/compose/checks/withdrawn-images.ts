@@ -41,7 +41,7 @@ export function withdrawnImageProblem(member: ComposeMember): ComposeProblem | u
     member,
     isUncertain: true,
     span: isInComposeFile ? editableSpansOf(namespaceChars).at(-1) : undefined,
-    what: (names) =>
+    describeForServices: (names) =>
       legacyImage
         ? text(
             '{0} cannot pull {1}: Bitnami has withdrawn it, and its frozen copy gets no updates (for the official image, see bitnami.md in the manual)',

@@ -24,7 +24,7 @@ import { describeEditSideEffect, isChangeApplied, serviceKeyOfChange } from './e
 export interface PatchDraft {
   readonly setup: ComposeSetup;
   /** By path, the new content of the files that have changed. */
-  readonly files: ReadonlyMap<string, string>;
+  readonly changedFiles: ReadonlyMap<string, string>;
 }
 
 export class PatchDraftEditor {
@@ -66,12 +66,16 @@ export class PatchDraftEditor {
   ): PatchDraft | undefined {
     const editsTouch = (a: TextEdit, b: TextEdit): boolean =>
       a.file === b.file && a.start <= b.end && b.start <= a.end;
-    const { machine } = this.sources;
+    const { fileSystem: machine } = this.sources;
     const edits: TextEdit[] = [];
     const includedSteps: ServiceChange[] = [];
     for (const step of steps.filter((one) => !isChangeApplied(one, draft.setup))) {
       const [firstCandidate] = candidatesFor(step, draft.setup);
-      if (!firstCandidate || step.replacesStart || firstCandidate.some(({ file }) => !machine.mayWrite(file)))
+      if (
+        !firstCandidate ||
+        step.replacesStartCommand ||
+        firstCandidate.some(({ file }) => !machine.mayWrite(file))
+      )
         return undefined;
       const newEdits = firstCandidate.filter(
         (one) => !edits.some((other) => other.start === one.start && deepEqual(one, other)),
@@ -123,7 +127,7 @@ export class PatchDraftEditor {
   ): PatchDraft | undefined {
     const candidate = draft.setup.members
       .filter(shouldDetach)
-      .flatMap((member) => new EditCandidateFinder(draft.setup, member).editsToDetachKey(key));
+      .flatMap((member) => new EditCandidateFinder(draft.setup, member).editsToDefineKeyInService(key));
     return candidate.length > 0 ? this.#applyEdits(draft, candidate) : draft;
   }
 
@@ -150,20 +154,20 @@ export class PatchDraftEditor {
 
   /** Undefined if a file may not be written, or could no longer be read. */
   #applyEdits(draft: PatchDraft, candidate: EditCandidate): PatchDraft | undefined {
-    const { machine } = this.sources;
+    const { fileSystem: machine } = this.sources;
     const forbiddenEdits = candidate.filter(({ file }) => !machine.mayWrite(file));
     for (const { file } of forbiddenEdits) this.unwritableFiles.add(file);
     if (forbiddenEdits.length > 0) {
       this.lastObstacle ??= text('the file is outside the project, or cannot be written');
       return undefined;
     }
-    const files = new Map(draft.files);
+    const files = new Map(draft.changedFiles);
     for (const edits of groupBy(candidate, ({ file }) => file))
       files.set(edits[0].file, applyTextEdits(draft.setup.contentOf(edits[0].file), edits));
     const read = (file: string) => files.get(file) ?? machine.read(file);
     return undefinedOnFailure(() => ({
-      files,
-      setup: readComposeSetup({ ...this.sources, machine: { ...machine, read } }),
+      changedFiles: files,
+      setup: readComposeSetup({ ...this.sources, fileSystem: { ...machine, read } }),
     }));
   }
 }
@@ -178,7 +182,7 @@ function candidatesFor(step: ServiceChange, setup: ComposeSetup): EditCandidate[
 /** A setting of an image that is configured by variables is changed through those. */
 export function expandChangeForImage(change: ServiceChange, setup: ComposeSetup): ServiceChange[] {
   const { start, service } = findMemberOfService(setup, change.service) ?? {};
-  const variables = start?.kind === 'server' ? start.variables : undefined;
+  const variables = start?.kind === 'server' ? start.bitnamiVariables : undefined;
   if (change.kind !== 'setting' || !variables || start?.kind !== 'server' || !service) return [change];
   const { origin } = directivesNamed(start, change.name).at(-1) ?? {};
   if (origin && origin.kind !== 'variable') return [change];

@@ -11,7 +11,7 @@ import { type ComposeSettingValue, revealSettingValue, type ServiceChange } from
 import { serviceMountAt } from '../read/container-files';
 import type { ComposeService, ServicePort } from '../read/model';
 import {
-  type ComposeServerStart,
+  type ComposeServerStartup,
   directivesNamed,
   effectiveSetting,
   type TracedDirective,
@@ -37,7 +37,7 @@ import { addYamlEntries, addYamlItems, removeYamlItems, setYamlValue } from './y
 export type EditCandidate = readonly TextEdit[];
 
 /** Where a sentinel keeps the copy of its file. It outlasts a restart, but not `down`, like the roles of the servers. */
-export const sentinelCopyPath = (service: ComposeService): string =>
+export const sentinelConfigCopyPath = (service: ComposeService): string =>
   `${serviceMountAt(service, '/tmp/sentinel.conf') ? '/var/tmp' : '/tmp'}/sentinel.conf`;
 
 export class EditCandidateFinder {
@@ -58,7 +58,9 @@ export class EditCandidateFinder {
       case 'setting':
         if (start.kind !== 'server') return [];
         return [
-          this.#editsToOverrideVariables(imageVariableOverridesFor(this.member, change, this.setup.machine)),
+          this.#editsToOverrideVariables(
+            imageVariableOverridesFor(this.member, change, this.setup.fileSystem),
+          ),
           ...this.#editsToToggleByVariable(start, change.name, change.values),
           ...this.#editsToChangeSetting(start, change.name, change.values),
         ];
@@ -67,7 +69,7 @@ export class EditCandidateFinder {
       case 'key': {
         const [firstKey = ''] = change.path;
         const roots = projectOfService(this.setup, this.#service)?.yamlRoots ?? [];
-        const map = change.isTop
+        const map = change.isTopLevel
           ? (roots.findLast((root) => yamlNodeAt(root, ...change.path.slice(0, 2))) ??
             roots.find((root) => root.span.file === this.#service.span.file))
           : this.#definitionFor(firstKey);
@@ -79,7 +81,7 @@ export class EditCandidateFinder {
         return this.#editsToPublishLocally(change.port);
       case 'argument': {
         const words = start.kind === 'creator' ? start.launch.words : [];
-        const replacedWords = words.filter(({ value }) => value === change.replaces);
+        const replacedWords = words.filter(({ value }) => value === change.replacedArgument);
         return replacedWords.length > 0
           ? this.#editsToReplaceValues(replacedWords, [change.value])
           : this.#editsToAppendArguments(words, [change.value]);
@@ -94,16 +96,19 @@ export class EditCandidateFinder {
   }
 
   /** Gives the service its own copy of a key that it has from an anchor, or lacks. */
-  editsToDetachKey(key: string): EditCandidate {
+  editsToDefineKeyInService(key: string): EditCandidate {
     const map = this.#definitionFor(key);
-    const entry = map?.entries.get(key);
+    const entry = map?.resolvedEntries.get(key);
     if (!map || (entry && map.items.includes(entry) && !entry.isAlias)) return [];
     if (!entry) return key === 'networks' ? setYamlValue(map, [key], ['default'], this.#readFile) : [];
     const { kind, anchor } = entry.value;
     if (kind === 'map' && anchor && entry.isAlias && map.items.includes(entry) && !map.isFlow) {
-      const { file, start } = entry.whole;
+      const { file, start } = entry.fullSpan;
       const line = `${indentAt(this.#readFile(file), start)}  <<: *${anchor}`;
-      return [{ ...entry.whole, text: `${key}:` }, editToAddLinesAfter(entry.whole, [line], this.#readFile)];
+      return [
+        { ...entry.fullSpan, newText: `${key}:` },
+        editToAddLinesAfter(entry.fullSpan, [line], this.#readFile),
+      ];
     }
     return setYamlValue(map, [key], toPlainYaml(entry.value), this.#readFile);
   }
@@ -111,12 +116,12 @@ export class EditCandidateFinder {
   /** The YAML map in which to change a key of the service: the last definition that has the key, or else the first. */
   #definitionFor(key: string): YamlMap | undefined {
     const { definitions } = this.#service;
-    return definitions.findLast(({ entries }) => entries.has(key)) ?? definitions[0];
+    return definitions.findLast(({ resolvedEntries: entries }) => entries.has(key)) ?? definitions[0];
   }
 
   #editsToOverrideVariables(variables: readonly [string, ComposeSettingValue][]): EditCandidate {
     const map = this.#definitionFor('environment');
-    if (!map || variables.length < 2 || map.entries.has('environment'))
+    if (!map || variables.length < 2 || map.resolvedEntries.has('environment'))
       return variables.flatMap(([name, value]) => this.#editsToChangeVariable(name, value)[0] ?? []);
     const environment = Object.fromEntries(
       variables.map(([name, value]) => [name, spellingsOf([value], false)[0]?.[0] ?? '']),
@@ -129,7 +134,7 @@ export class EditCandidateFinder {
    * for the services that define `MASTER_HOST`.
    */
   #editsToToggleByVariable(
-    start: ComposeServerStart,
+    start: ComposeServerStartup,
     name: string,
     values: readonly ComposeSettingValue[] | undefined,
   ): EditCandidate[] {
@@ -142,7 +147,7 @@ export class EditCandidateFinder {
   }
 
   #editsToChangeSetting(
-    start: ComposeServerStart,
+    start: ComposeServerStartup,
     name: string,
     values: readonly ComposeSettingValue[] | undefined,
   ): EditCandidate[] {
@@ -226,7 +231,7 @@ export class EditCandidateFinder {
     const list = this.#listContaining(args[from]);
     if (list) {
       const removedItems = list.items.filter(
-        ({ written }) => written.start >= first.start && written.end <= last.end,
+        ({ valueSpan: written }) => written.start >= first.start && written.end <= last.end,
       );
       return [removeYamlItems(list, removedItems, this.#readFile)];
     }
@@ -247,7 +252,7 @@ export class EditCandidateFinder {
       (node): node is YamlList =>
         node?.kind === 'list' &&
         word?.isYamlListItem === true &&
-        node.items.some(({ written }) => written === word.spanWithQuotes),
+        node.items.some(({ valueSpan: written }) => written === word.spanWithQuotes),
     );
   }
 
@@ -269,7 +274,7 @@ export class EditCandidateFinder {
   }
 
   #editsToAddConfigLine(
-    start: ComposeServerStart,
+    start: ComposeServerStartup,
     name: string,
     values: readonly ComposeSettingValue[],
   ): EditCandidate[] {
@@ -286,14 +291,14 @@ export class EditCandidateFinder {
     const lastChar = precedingLine.origin.chars.at(-1);
     return spellingsOf(values, true, quoteConfigArg).flatMap((texts): EditCandidate[] => {
       const line = [name, ...texts].join(' ');
-      const escapedLine = editsToReplaceText(emptySpanAfter(span), line, this.#readFile)[0]?.text ?? line;
+      const escapedLine = editsToReplaceText(emptySpanAfter(span), line, this.#readFile)[0]?.newText ?? line;
       if (isSpanAloneOnLines(span, this.#readFile)) {
         const offset = lineStartOffset(content, span.start);
         const insertAbove = {
           file: span.file,
           start: offset,
           end: offset,
-          text: indent + escapedLine + lineBreak,
+          newText: indent + escapedLine + lineBreak,
         };
         return [
           [
@@ -311,7 +316,7 @@ export class EditCandidateFinder {
               [
                 {
                   ...emptySpanAfter(lastCharSpan),
-                  text: escapedLine + content.slice(lastCharSpan.start, lastCharSpan.end),
+                  newText: escapedLine + content.slice(lastCharSpan.start, lastCharSpan.end),
                 },
               ],
             ]
@@ -323,7 +328,7 @@ export class EditCandidateFinder {
         content.slice(span.end, to).replace(/(?<!>)>(?!>)/, '>>');
       const isFirstOnLine = content.slice(lineStartOffset(content, from), from).trim() === '';
       const joiner = !printCommand.isCommand ? ' ' : isFirstOnLine ? ` &&${lineBreak}${indent}` : ' && ';
-      return [[{ ...emptySpanAfter(printCommand.span), text: joiner + repeatedCommand }]];
+      return [[{ ...emptySpanAfter(printCommand.span), newText: joiner + repeatedCommand }]];
     });
   }
 
@@ -344,7 +349,8 @@ export class EditCandidateFinder {
           ? removeYamlItems(environmentNode, items, this.#readFile)
           : removeYamlItems(map, [entry], this.#readFile),
       );
-    if (items?.length || !map || (!environmentNode && map.entries.has('environment'))) return candidates;
+    if (items?.length || !map || (!environmentNode && map.resolvedEntries.has('environment')))
+      return candidates;
     const additions = spellingsOf([value ?? ''], false).map(([text = '']): EditCandidate => {
       if (environmentNode?.kind === 'list')
         return [addYamlItems(environmentNode, [`${name}=${text}`], this.#readFile)];
@@ -377,10 +383,10 @@ export class EditCandidateFinder {
     return map ? [setYamlValue(map, [key], [value], this.#readFile)] : [];
   }
 
-  #editsToCopySentinelFile({ command = [], file }: ComposeServerStart): EditCandidate[] {
+  #editsToCopySentinelFile({ command = [], configFile: file }: ComposeServerStartup): EditCandidate[] {
     const [program, path] = command;
     if (!program || !path || !file) return [];
-    const copyPath = sentinelCopyPath(this.#service);
+    const copyPath = sentinelConfigCopyPath(this.#service);
     const copyCommand = `test -f ${copyPath} || cp ${quoteShellArg(file.path)} ${copyPath};`;
     const key = this.#service.command ? 'command' : this.#service.entrypoint ? 'entrypoint' : 'command';
     const map = this.#definitionFor(key);
@@ -402,7 +408,7 @@ export class EditCandidateFinder {
     );
     const node = yamlNodeAt(map, key);
     const entry = map?.items.find((one) => one.key === key && !one.isAlias);
-    const inlineReplacement = node && [{ ...node.span, text: `["sh", "-c", ${JSON.stringify(script)}]` }];
+    const inlineReplacement = node && [{ ...node.span, newText: `["sh", "-c", ${JSON.stringify(script)}]` }];
     const isBlockList = node?.kind === 'list' && !node.isFlow;
     return [
       ...(inlineReplacement && !isBlockList ? [inlineReplacement] : []),
@@ -416,7 +422,7 @@ export class EditCandidateFinder {
   #editsToInsertBeforeProgram(program: SourceSpan, text: string): TextEdit[] {
     const exec = /\bexec\s+$/.exec(this.#readFile(program.file).slice(0, program.start))?.[0] ?? '';
     const offset = program.start - exec.length;
-    return [{ file: program.file, start: offset, end: offset, text: `{ ${text}} && ` }];
+    return [{ file: program.file, start: offset, end: offset, newText: `{ ${text}} && ` }];
   }
 }
 
@@ -438,7 +444,7 @@ function spellingsOf(
   quoteLiteral = (value: string) => value,
 ): string[][] {
   const secret = values.find((value) => typeof value !== 'string');
-  const forms = (secret?.forms ?? ['']).flatMap((form) => {
+  const forms = (secret?.spellings ?? ['']).flatMap((form) => {
     if (!mayQuote) return form;
     const quoted = [`"${form}"`, `'${form}'`, quoteLiteral(form)];
     return /^[\w.@${}:-]*$/.test(form) ? [form, ...quoted] : [...quoted, form];

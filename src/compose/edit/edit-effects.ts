@@ -20,7 +20,7 @@ import {
   isServerMember,
   projectOfService,
 } from '../setup';
-import { type EditCandidate, sentinelCopyPath } from './edit-candidates';
+import { type EditCandidate, sentinelConfigCopyPath } from './edit-candidates';
 
 export function serviceKeyOfChange(change: ServiceChange): string {
   if (change.kind === 'variable') return 'environment';
@@ -52,7 +52,7 @@ export function isChangeApplied(change: ServiceChange, setup: ComposeSetup): boo
       );
     case 'key': {
       const roots = projectOfService(setup, service)?.yamlRoots ?? [];
-      const node = (change.isTop ? roots : service.definitions)
+      const node = (change.isTopLevel ? roots : service.definitions)
         .map((map) => yamlNodeAt(map, ...change.path))
         .findLast(Boolean);
       const isEmpty = (value: unknown) => /^(null|\{\})$/.test(JSON.stringify(value));
@@ -79,14 +79,14 @@ export function isChangeApplied(change: ServiceChange, setup: ComposeSetup): boo
     case 'rewrite':
       return false;
     case 'copyFile':
-      return start.kind === 'server' && start.file?.path === sentinelCopyPath(change.service);
+      return start.kind === 'server' && start.configFile?.path === sentinelConfigCopyPath(change.service);
   }
 }
 
 /** The meaning of a service, in parts that can change one by one. */
 function comparableAspectsOf({ service, start }: ComposeMember): Map<string, string> {
   const aspects = new Map(service.resolvedValues);
-  const isConfiguredByVariables = start.kind !== 'server' || start.variables !== undefined;
+  const isConfiguredByVariables = start.kind !== 'server' || start.bitnamiVariables !== undefined;
   aspects.delete('environment');
   for (const [name, value] of isConfiguredByVariables ? service.environment : [])
     if (tracedTextToString(value) !== '') aspects.set(`variable ${name}`, tracedTextToString(value));
@@ -94,7 +94,7 @@ function comparableAspectsOf({ service, start }: ComposeMember): Map<string, str
   // The effect of a server's command, and of the variables in it, is already covered by its settings.
   aspects.delete('command');
   aspects.delete('entrypoint');
-  aspects.set('file', start.file?.path ?? '');
+  aspects.set('file', start.configFile?.path ?? '');
   const relevantDirectives = start.directives.filter(
     ({ origin }) => !isConfiguredByVariables || origin.kind === 'line',
   );
@@ -123,7 +123,9 @@ function affectsAspect(change: ServiceChange, aspect: string): boolean {
 
 /** The services of inactive profiles, unless they are among the members. */
 const unreadInactiveServices = ({ projects }: ComposeSetup): ComposeService[] =>
-  projects.flatMap(({ inactiveServices, isCheckout }) => (isCheckout ? [] : inactiveServices));
+  projects.flatMap(({ inactiveServices, isFreshCheckout: isCheckout }) =>
+    isCheckout ? [] : inactiveServices,
+  );
 
 /** Whether an edited file is mounted by a node whose settings are unknown, so that nobody can tell what it would change there. */
 function editsFileOfUnreadServer(setup: ComposeSetup, candidate: EditCandidate): boolean {
@@ -139,7 +141,7 @@ function editsFileOfUnreadServer(setup: ComposeSetup, candidate: EditCandidate):
     )
     .map(({ service }) => service);
   const inactiveServers = unreadInactiveServices(setup).filter((one) =>
-    /redis|valkey/i.test(declaredImageOf(one, setup.machine).base),
+    /redis|valkey/i.test(declaredImageOf(one, setup.fileSystem).baseImage),
   );
   return [...unreadServices, ...inactiveServers].some((service) =>
     files.some((file) => mayMountFile(service, file)),
@@ -170,16 +172,16 @@ function changesNothingElse(
     allowedChanges.some(
       (change) =>
         change.kind === 'setting' &&
-        change.deadHost !== undefined &&
-        old?.replaceAll(change.deadHost, revealSettingValue(change.values?.[0] ?? '')) === current,
+        change.unresolvableHost !== undefined &&
+        old?.replaceAll(change.unresolvableHost, revealSettingValue(change.values?.[0] ?? '')) === current,
     );
   if (!isAsIntended(inactiveFingerprint(before), inactiveFingerprint(after))) return false;
   return before.members.every((member) => {
     const memberAfter = findMemberOfService(after, member.service);
     const memberChanges = allowedChanges.filter(({ service }) => isSameService(service, member.service));
     if (
-      step.replacesStart &&
-      memberChanges.some((change) => change.replacesStart && change.kind === step.kind)
+      step.replacesStartCommand &&
+      memberChanges.some((change) => change.replacesStartCommand && change.kind === step.kind)
     )
       return true;
     if (memberAfter?.start.kind !== member.start.kind) return false;
@@ -203,7 +205,7 @@ export function describeEditSideEffect(
 ): Text | undefined {
   if (!changesNothingElse(before, after, allowedChanges, step))
     return text('the edit would change another service or setting too');
-  if (!step.replacesStart && editsFileOfUnreadServer(before, edits))
+  if (!step.replacesStartCommand && editsFileOfUnreadServer(before, edits))
     return text('a server whose settings are unknown may read the same file');
   if (!keepsValuesWithUnsetVariables(before, after))
     return text('that text contains a variable that is not set');

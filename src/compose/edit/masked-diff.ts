@@ -142,7 +142,7 @@ function maskedLines(
     })
     .map((span) => ({
       ...span,
-      text: content.slice(span.start, span.end).replace(/[^\r\n]+/g, SECRET_MASK),
+      newText: content.slice(span.start, span.end).replace(/[^\r\n]+/g, SECRET_MASK),
     }));
   return applyTextEdits(content, edits).split('\n').map(maskKnownPasswords);
 }

@@ -63,10 +63,15 @@ const indentStepOf = (content: string): string =>
 export function addYamlEntries(target: YamlMap | YamlList, value: PlainYaml, readFile: ReadFile): TextEdit {
   const { file, start, end } = target.span;
   const content = readFile(file);
-  const last = target.items.at(-1)?.whole;
+  const last = target.items.at(-1)?.fullSpan;
   if (target.isFlow) {
     const offset = last?.end ?? end - 1;
-    return { file, start: offset, end: offset, text: `${last ? ', ' : ''}${toFlowYaml(value).slice(1, -1)}` };
+    return {
+      file,
+      start: offset,
+      end: offset,
+      newText: `${last ? ', ' : ''}${toFlowYaml(value).slice(1, -1)}`,
+    };
   }
   const indent = ' '.repeat(
     content.slice(lineStartOffset(content, start), start).replace('\uFEFF', '').length,
@@ -78,13 +83,13 @@ export function addYamlEntries(target: YamlMap | YamlList, value: PlainYaml, rea
 /** Adds strings to a list, with the quotes that its last item has. */
 export function addYamlItems(target: YamlList, items: readonly string[], readFile: ReadFile): TextEdit {
   const edit = addYamlEntries(target, items, readFile);
-  const { file, start = 0 } = target.items.at(-1)?.written ?? target.span;
+  const { file, start = 0 } = target.items.at(-1)?.valueSpan ?? target.span;
   const quote = readFile(file)[start];
   if (quote !== '"' && quote !== "'") return edit;
   const quoted = items.map((item) =>
     quote === '"' ? doubleQuoted(item) : `'${item.replaceAll("'", "''")}'`,
   );
-  if (target.isFlow) return { ...edit, text: quoted.map((item) => `, ${item}`).join('') };
+  if (target.isFlow) return { ...edit, newText: quoted.map((item) => `, ${item}`).join('') };
   return editToAddLinesAfter(
     target.span,
     quoted.map((item) => `${indentAt(readFile(file), start)}- ${item}`),
@@ -103,13 +108,18 @@ export function removeYamlItems(
   const last = removedItems.at(-1);
   if (!first || !last) return [];
   if (!collection.isFlow && removedItems.length < items.length)
-    return removedItems.map(({ whole }) => editToRemoveLines(whole, readFile));
-  if (!collection.isFlow) return [{ ...collection.span, text: collection.kind === 'map' ? '{}' : '[]' }];
+    return removedItems.map(({ fullSpan: whole }) => editToRemoveLines(whole, readFile));
+  if (!collection.isFlow) return [{ ...collection.span, newText: collection.kind === 'map' ? '{}' : '[]' }];
   const before = items[items.indexOf(first) - 1];
   const after = items[items.indexOf(last) + 1];
-  const start = before?.whole.end ?? first.whole.start;
+  const start = before?.fullSpan.end ?? first.fullSpan.start;
   return [
-    { file: collection.span.file, start, end: (!before && after?.whole.start) || last.whole.end, text: '' },
+    {
+      file: collection.span.file,
+      start,
+      end: (!before && after?.fullSpan.start) || last.fullSpan.end,
+      newText: '',
+    },
   ];
 }
 
@@ -142,7 +152,7 @@ export function setYamlValue(
   readFile: ReadFile,
 ): TextEdit[] {
   const [key = '', ...rest] = path;
-  const entry = map.entries.get(key);
+  const entry = map.resolvedEntries.get(key);
   if (!entry) return [addYamlEntries(map, nestAtPath(path, value), readFile)];
   const newValue = withValueAtPath(toPlainYaml(entry.value), rest, value);
   if (!map.items.includes(entry)) return [addYamlEntries(map, { [key]: newValue }, readFile)];
@@ -150,19 +160,19 @@ export function setYamlValue(
   if (inner?.kind === 'map') return setYamlValue(inner, rest, value, readFile);
   const item = inner?.kind === 'list' ? yamlNodeAt(inner, rest[0] ?? '') : undefined;
   if (item?.kind === 'map') return setYamlValue(item, rest.slice(1), value, readFile);
-  const { file, start, end } = entry.whole;
+  const { file, start, end } = entry.fullSpan;
   const content = readFile(file);
   const indent = indentAt(content, start);
   const indentStep = indentStepOf(content);
   if (map.isFlow || (inner?.kind === 'list' && inner.isFlow))
-    return [{ file, start, end, text: toFlowYaml({ [key]: newValue }).slice(1, -1) }];
+    return [{ file, start, end, newText: toFlowYaml({ [key]: newValue }).slice(1, -1) }];
   if (inner?.kind === 'list')
     return editsToTurnListIntoMap(inner, rest, value, indent + indentStep, readFile);
   const [line = '', ...lines] = toBlockLines({ [key]: newValue }, indentStep);
   return [
-    { file, start, end, text: line },
+    { file, start, end, newText: line },
     editToAddLinesAfter(
-      entry.whole,
+      entry.fullSpan,
       lines.map((entryValue) => indent + entryValue),
       readFile,
     ),
@@ -184,8 +194,8 @@ function editsToTurnListIntoMap(
     rest.length > 0
       ? toBlockLines(nestAtPath(rest, value), indentStep).map((line) => indent + indentStep + line)
       : [];
-  const edits = list.items.flatMap(({ value: name, written }) => [
-    { ...written, start: lineStartOffset(content, written.start), text: `${indent}${toPlainYaml(name)}:` },
+  const edits = list.items.flatMap(({ value: name, valueSpan: written }) => [
+    { ...written, start: lineStartOffset(content, written.start), newText: `${indent}${toPlainYaml(name)}:` },
     ...(toPlainYaml(name) === key ? [editToAddLinesAfter(written, nestedLines, readFile)] : []),
   ]);
   const isListed = list.items.some((item) => toPlainYaml(item.value) === key);

@@ -32,21 +32,21 @@ export const isKeyLossCaution = ({ key }: Text): boolean =>
   key === keyLossCaution('').key || key === keyLossRisk('').key;
 
 /** The cautions of a fix and the risks of its problems, each said once. */
-export function cautionsAndRisksOfFix({ fixed, cautions }: LintFix): Text[] {
+export function cautionsAndRisksOfFix({ fixedProblems: fixed, cautions }: LintFix): Text[] {
   const isCoveredByCaution = (risk: Text): boolean =>
     isKeyLossCaution(risk)
       ? cautions.some(isKeyLossCaution)
       : risk.key === SUBNET_RISK.key && cautions.some(isComposeDownCaution);
-  const risks = fixed.flatMap(({ risk }) => (risk && !isCoveredByCaution(risk) ? [risk] : []));
+  const risks = fixed.flatMap(({ fixRisk: risk }) => (risk && !isCoveredByCaution(risk) ? [risk] : []));
   return firstOfEach([...cautions, ...risks], (one) => render(one));
 }
 
 /** The costs of a fix that we are about to apply ourselves, so that its owner need not make the backup. */
-export function rewordCostsForAutomaticBackup(costs: readonly Text[]): Text[] {
-  const reworded = costs.map((one) =>
+export function rewordSideEffectsForBackup(sideEffects: readonly Text[]): Text[] {
+  const reworded = sideEffects.map((one) =>
     one.key === keyLossCaution('').key ? { ...one, key: keyLossRisk('').key } : one,
   );
-  return costs.some(isKeyLossCaution) ? [...reworded, BACKUP_BEFORE_PATCH_MESSAGE] : reworded;
+  return sideEffects.some(isKeyLossCaution) ? [...reworded, BACKUP_BEFORE_PATCH_MESSAGE] : reworded;
 }
 
 /** Whether a fix costs keys that we know of, or a `down`. The user is asked before such a fix. */
@@ -54,17 +54,17 @@ export const fixNeedsConsent = (fix: LintFix): boolean =>
   cautionsAndRisksOfFix(fix).some((one) => isKeyLossCaution(one) || isComposeDownCaution(one));
 
 /** The greatest cost of a fix in a few words. Undefined if there is none that the user has to agree to. */
-export function describeFixCostBriefly(fix: LintFix): Text | undefined {
-  const costs = cautionsAndRisksOfFix(fix);
-  if (costs.some(isKeyLossCaution)) return text('may delete keys');
-  if (costs.some(isComposeDownCaution)) return text('adds a subnet');
-  return fix.fixed.some(({ risk }) => risk) ? text('needs your review') : undefined;
+export function summarizeFixSideEffects(fix: LintFix): Text | undefined {
+  const sideEffects = cautionsAndRisksOfFix(fix);
+  if (sideEffects.some(isKeyLossCaution)) return text('may delete keys');
+  if (sideEffects.some(isComposeDownCaution)) return text('adds a subnet');
+  return fix.fixedProblems.some(({ fixRisk: risk }) => risk) ? text('needs your review') : undefined;
 }
 
 /** The greatest cost of a running project's patch, in a few words. */
-export function describePatchCostBriefly({ review, diff }: ComposePatch): Text | undefined {
+export function summarizePatchSideEffects({ review, diff }: ComposePatch): Text | undefined {
   if (
-    review?.steps.some(
+    review?.rolloutSteps.some(
       ({ emptiedServices, nodesAtRiskOfDataLoss }) =>
         emptiedServices.length + nodesAtRiskOfDataLoss.length > 0,
     )
@@ -95,7 +95,7 @@ function findReplacedClientAddress(
 export function cautionsOfFix(
   initialCheck: StartCheckResult,
   originalSetup: ComposeSetup,
-  { draft, check, fixedProblems }: ComposeFixResult,
+  { draft, checkResult: check, fixedProblems }: ComposeFixResult,
 ): Text[] {
   const { members, projects } = draft.setup;
   const remainingKeys = new Set(check.problems.map(composeProblemKey));
@@ -104,7 +104,9 @@ export function cautionsOfFix(
     .flatMap((one) => membersLosingKeysByFix(one, initialCheck.groups))
     .flatMap(({ service }) => findMemberOfService(draft.setup, service) ?? [])
     .filter((one) => isServerMember(one) && effectiveSetting(one.start, 'replicaof'));
-  const changedFiles = [...draft.files.keys()].filter((file) => !projects[0]?.inputFiles.includes(file));
+  const changedFiles = [...draft.changedFiles.keys()].filter(
+    (file) => !projects[0]?.inputFiles.includes(file),
+  );
   const mayBeInImage = changedFiles.some((file) =>
     members.some(
       ({ service }) => service.build && !service.mounts.some(({ source }) => file.startsWith(source)),

@@ -27,7 +27,8 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveTopologySta
   const setups = profileSetups(fullSetup);
   const checks = setups.map((setup) => checkNextStart(setup, live));
   const groups = checks.flatMap((one) => one.groups);
-  const isIgnored = (problem: ComposeProblem): boolean => isProblemIgnored(problem, fullSetup, live.ignored);
+  const isIgnored = (problem: ComposeProblem): boolean =>
+    isProblemIgnored(problem, fullSetup, live.ignoredRules);
   const variableProblems = missingVariableProblems(groups, fullSetup, isIgnored);
   const imageProblems = dedupeProblems(
     setups.flatMap(({ members }) => members.flatMap((one) => withdrawnImageProblem(one) ?? [])),
@@ -36,9 +37,11 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveTopologySta
     (one) => seemsToRunRedis(one) && !setups.some(({ members }) => members.includes(one)),
   );
   const unreadableMembers = fullSetup.members.filter(
-    (one) => one.service.failure && one.baseImage === '' && !one.service.build && !seemsToRunRedis(one),
+    (one) => one.service.readFailure && one.baseImage === '' && !one.service.build && !seemsToRunRedis(one),
   );
-  const uncheckedLengths = checks.map(({ unchecked }) => unchecked.map((one) => render(one)).join().length);
+  const uncheckedLengths = checks.map(
+    ({ notChecked: unchecked }) => unchecked.map((one) => render(one)).join().length,
+  );
   const leastCheckedSetup = setups[uncheckedLengths.indexOf(Math.max(...uncheckedLengths))];
   return {
     groups,
@@ -49,15 +52,15 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveTopologySta
         ...imageProblems.filter((one) => !isIgnored(one)),
       ].map((one) => ({
         ...one,
-        risk: canBePatched(one) ? riskOfFix(one, groups) : undefined,
+        fixRisk: canBePatched(one) ? riskOfFix(one, groups) : undefined,
       })),
     ],
     ignoredProblems: [
       ...[...variableProblems, ...imageProblems].filter(isIgnored),
       ...checks.flatMap(({ ignoredProblems }) => ignoredProblems),
     ],
-    unchecked: [
-      ...checks.flatMap(({ unchecked }) => unchecked),
+    notChecked: [
+      ...checks.flatMap(({ notChecked: unchecked }) => unchecked),
       ...unreadableMembers.map((one) =>
         text('the settings of {0} ({1})', serviceNameOf(one), text('its definition cannot be read')),
       ),
@@ -70,9 +73,9 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveTopologySta
       leastCheckedSetup?.projects[0]?.profiles ??
       [],
     harmfulProblems: checks.flatMap(({ harmfulProblems }) => harmfulProblems),
-    outlook: [],
-    differences: [],
-    dataKeeping: [],
+    predictions: [],
+    runtimeDifferences: [],
+    dataRetention: [],
   };
 }
 
@@ -154,6 +157,6 @@ function hostsReferencedBy({ start }: ComposeMember): string[] {
   return [
     ...directivesNamed(start, 'replicaof').flatMap(({ words }) => words[1]?.value ?? []),
     ...directivesNamed(start, 'sentinel monitor').flatMap(({ words }) => words[3]?.value ?? []),
-    ...(start.variables?.value('NODES').split(/[\s,;:]+/) ?? []),
+    ...(start.bitnamiVariables?.value('NODES').split(/[\s,;:]+/) ?? []),
   ];
 }

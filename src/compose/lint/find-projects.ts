@@ -29,7 +29,7 @@ export interface ComposeProjectSelection {
 }
 
 export interface ComposeProjectSearchHit {
-  readonly choice: ComposeProjectChoice;
+  readonly projectChoice: ComposeProjectChoice;
   /**
    * False if a search has found the project, and it shows no sign of a topology, nor invalid YAML beside Redis. Such a
    * project need not be readable.
@@ -45,7 +45,7 @@ export interface UnreadableProject extends Pick<ComposeProjectSearchHit, 'isRele
 
 export interface ProjectSearchResult {
   readonly projects: readonly ComposeProjectSearchHit[];
-  readonly unreadable: readonly UnreadableProject[];
+  readonly unreadableProjects: readonly UnreadableProject[];
   /** Files that are no projects by themselves, and of which it is unknown what they belong to. */
   readonly fragmentFiles: readonly string[];
   /** Files that a search has found, and that define no services. */
@@ -63,9 +63,9 @@ export function findComposeProjects(selection: ComposeProjectSelection, log: Log
   const { paths, files = [], envFiles = [], profiles: chosenProfiles, shellFolder } = selection;
   const projectFiles = new ProjectFiles([], log);
   for (const path of [...paths, ...files, ...envFiles])
-    if ((projectFiles.kindOf(path) ?? 'absent') === 'absent')
+    if ((projectFiles.pathKindOf(path) ?? 'absent') === 'absent')
       throw new Failure(text('{0} is missing or cannot be read', path));
-  const namedFiles = new Set([...files, ...paths.filter((path) => projectFiles.kindOf(path) === 'file')]);
+  const namedFiles = new Set([...files, ...paths.filter((path) => projectFiles.pathKindOf(path) === 'file')]);
   const mentionsRedis = (file: string): boolean =>
     namedFiles.has(file) || /redis|valkey/i.test(projectFiles.read(file) ?? 'redis');
   const isRelevant = (file: string): boolean => {
@@ -94,7 +94,7 @@ export function findComposeProjects(selection: ComposeProjectSelection, log: Log
       emptyFiles.push(file);
     } else if (!projects.get(key)?.isRelevant)
       projects.set(key, {
-        choice: { ...choice, chosenProfiles },
+        projectChoice: { ...choice, chosenProfiles },
         isRelevant: [file, ...choice.files].some(isRelevant),
       });
   };
@@ -128,16 +128,18 @@ export function findComposeProjects(selection: ComposeProjectSelection, log: Log
     }
   }
 
-  const includedByProject = [...projects.values()].map(({ choice }) => includedFilesOf(choice, projectFiles));
+  const includedByProject = [...projects.values()].map(({ projectChoice: choice }) =>
+    includedFilesOf(choice, projectFiles),
+  );
   const includedFiles = new Set(includedByProject.flat());
   return {
     // A file that another extends is judged with that one. But if a.yml and b.yml extend each other, both stay.
     projects: [...projects.values()].filter(
-      ({ choice }, index) =>
+      ({ projectChoice: choice }, index) =>
         !choice.files.every((file) => includedFiles.has(file)) ||
         isMutuallyIncluded(choice, includedByProject[index] ?? [], projectFiles),
     ),
-    unreadable,
+    unreadableProjects: unreadable,
     fragmentFiles: fragments.filter((file) => !includedFiles.has(file)),
     emptyFiles,
     unusuallyNamedFiles: unusuallyNamedFiles.filter(
@@ -177,12 +179,12 @@ function filesInComposeFileVariable(
   envFiles: readonly string[],
 ): readonly string[] {
   const isListed =
-    projectFiles.variables.COMPOSE_FILE ||
+    projectFiles.shellVariables.COMPOSE_FILE ||
     [join(folder, '.env'), ...envFiles].some((file) => projectFiles.read(file)?.includes('COMPOSE_FILE'));
   const files = isListed
     ? undefinedOnFailure(() => defaultProjectOfFolder(folder, projectFiles, envFiles).files)
     : [];
-  return (files ?? []).filter((file) => projectFiles.kindOf(file) === 'file');
+  return (files ?? []).filter((file) => projectFiles.pathKindOf(file) === 'file');
 }
 
 /** Also false if the file cannot be read, because linting it then says why. */

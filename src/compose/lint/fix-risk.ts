@@ -90,7 +90,7 @@ export function riskOfFix(
   problem: ComposeProblem,
   groups: readonly ComposeTopologyGroup[],
 ): Text | undefined {
-  const { rule, changes, isUncertain, risk } = problem;
+  const { rule, changes, isUncertain, fixRisk: risk } = problem;
   const { fix, safeFor } = LINT_RULE_INFO[rule];
   if (fix === 'none') throw new Error(`the rule ${rule} has a fix, but its record names no cost`);
   if (safeFor && !isUncertain && isClusterCreateWithoutReplicas(problem)) return undefined;
@@ -102,10 +102,11 @@ export function riskOfFix(
   if (addsKey('ipv4_address')) return text('This fix assigns fixed addresses.');
   if (['services', 'deploy', 'scale'].some(addsKey)) return text('This fix starts more containers.');
   if (changes.some(({ kind }) => kind === 'copyFile')) return RUN_AS_ROOT_RISK;
-  const cost = rule === 'master-address' && isSentinelMember(problem.member) ? SENTINEL_FAILOVER_RISK : fix;
-  return risk ? text('{0} {1}', cost, risk) : cost;
+  const sideEffect =
+    rule === 'master-address' && isSentinelMember(problem.member) ? SENTINEL_FAILOVER_RISK : fix;
+  return risk ? text('{0} {1}', sideEffect, risk) : sideEffect;
 }
 
 /** The problem must have been judged by {@link riskOfFix}. */
 export const hasSafeFix = (problem: ComposeProblem): boolean =>
-  canBePatched(problem) && !problem.isUncertain && !problem.risk;
+  canBePatched(problem) && !problem.isUncertain && !problem.fixRisk;

@@ -9,7 +9,7 @@ export function lintReportDocument(
   shortenPath: (file: string) => string,
   upCommand: string,
 ): ReportDocument {
-  const { problems, notChecked, ignored, services } = result;
+  const { problems, notChecked, ignoredCount: ignored, redisServiceNames: services } = result;
   const lead: Text[] = [];
   if (services.length > 0) lead.push(text('Checked from the files alone: {0}.', services.join(', ')));
   else if (notChecked.length === 0)
@@ -20,12 +20,14 @@ export function lintReportDocument(
       text('Only what concerns the servers was checked; “docker compose config” checks the rest.'),
     );
   if (ignored > 0) lead.push(text('Problems ignored by comments: {0}.', ignored));
-  const rows = problems.map(({ place, rule, what, cure, fixWithheldReason }) => [
-    `${shortenPath(place.file)}:${place.line}`,
-    rule,
-    what,
-    joinTexts([fixWithheldReason ?? [], joinTexts(cure, '; ') ?? []].flat(), ' ') ?? '',
-  ]);
+  const rows = problems.map(
+    ({ position: place, rule, message: what, fixInstructions: cure, fixWithheldReason }) => [
+      `${shortenPath(place.file)}:${place.line}`,
+      rule,
+      what,
+      joinTexts([fixWithheldReason ?? [], joinTexts(cure, '; ') ?? []].flat(), ' ') ?? '',
+    ],
+  );
   const head = [text('Line'), text('Rule'), text('Problem'), text('Cure')];
   const sections: ReportSection[] = [
     { title: text('Problems'), parts: rows.length > 0 ? [{ kind: 'grid', head, rows }] : [] },

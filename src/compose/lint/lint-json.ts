@@ -5,7 +5,7 @@ import { Failure, formatFailure } from '../../core/model/failure';
 import type { FilePosition } from '../../core/model/file-location';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/collections';
-import { UnreadableFile } from '../read/limits';
+import { UnreadableFileFailure } from '../read/limits';
 import { cautionsAndRisksOfFix, isKeyLossCaution } from './cautions';
 import type { UnreadableProject } from './find-projects';
 import { isPartialLintResult, type LintFix, type LintProblem } from './lint-result';
@@ -89,58 +89,58 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
     );
     return formatFailure(new Failure({ ...what, args }, { why, next }), translate);
   };
-  const problemToJson = ({ place, ...problem }: LintProblem): LintProblemJson => ({
+  const problemToJson = ({ position: place, ...problem }: LintProblem): LintProblemJson => ({
     rule: problem.rule,
     setting: problem.setting,
     severity: problem.severity,
-    message: renderText(problem.what),
+    message: renderText(problem.message),
     ...place,
     file: displayPath(place.file),
     services: problem.services,
-    cure: problem.cure.map(renderText),
+    cure: problem.fixInstructions.map(renderText),
     mayBeFixed: problem.mayBeFixed,
     fixIsSafe: problem.fixIsSafe,
     withheld: problem.fixWithheldReason && renderText(problem.fixWithheldReason),
   });
   const backupsOf = (outcome: LintFixOutcome): readonly Text[] =>
-    outcome.kind === 'written' ? outcome.backups : [];
+    outcome.kind === 'written' ? outcome.backupNotes : [];
   const fixToJson = (outcome: LintFixOutcome): LintFixJson => ({
     written: outcome.kind === 'written',
-    confirmed: outcome.kind === 'written' && outcome.confirmation === 'confirmed',
-    unconfirmed: outcome.kind === 'written' ? UNCONFIRMED_REASONS[outcome.confirmation] : undefined,
+    confirmed: outcome.kind === 'written' && outcome.composeVerdict === 'confirmed',
+    unconfirmed: outcome.kind === 'written' ? UNCONFIRMED_REASONS[outcome.composeVerdict] : undefined,
     failure: outcome.kind === 'failed' ? describeFailure(outcome.failure) : undefined,
-    files: outcome.fix.files.map(({ path }) => displayPath(path)),
+    files: outcome.fix.patchedFiles.map(({ path }) => displayPath(path)),
     diff: base === undefined ? outcome.fix.diff : diffWithDisplayPaths(outcome.fix, displayPath),
-    fixed: outcome.fix.fixed.map(problemToJson),
+    fixed: outcome.fix.fixedProblems.map(problemToJson),
     cautions: cautionsAndRisksOfFix(outcome.fix)
       .filter((one) => backupsOf(outcome).length === 0 || !isKeyLossCaution(one))
       .map(renderText),
     backups: backupsOf(outcome).length > 0 ? backupsOf(outcome).map(renderText) : undefined,
   });
   const unreadableToJson = ({ file, failure }: UnreadableProject): UnreadableFileJson => {
-    if (!(failure instanceof UnreadableFile))
+    if (!(failure instanceof UnreadableFileFailure))
       return { file: displayPath(file), message: describeFailure(failure) };
     const message = describeFailure({
       ...failure,
       why: failure.why?.replace(/^line \d+, column \d+(: )?/, ''),
     });
-    const { line, column } = failure.place;
-    return { file: displayPath(failure.place.file), line, column, message };
+    const { line, column } = failure.position;
+    return { file: displayPath(failure.position.file), line, column, message };
   };
-  const projects = run.projects.map(({ lint, result, outcome }) => ({
+  const projects = run.projects.map(({ lint, result, fixOutcome: outcome }) => ({
     folder: displayPath(lint.choice.folder),
     files: lint.choice.files.map(displayPath),
-    services: result.services,
+    services: result.redisServiceNames,
     problems: result.problems.map(problemToJson),
     notChecked: result.notChecked.map(renderText),
     checkCommands: isPartialLintResult(result)
       ? [lint.upCommand(base ?? lint.choice.folder), 'redis-topology-lab status']
       : undefined,
-    ignored: result.ignored,
+    ignored: result.ignoredCount,
     fix: outcome && fixToJson(outcome),
   }));
-  const unreadable = run.unreadable.filter(({ isRelevant }) => isRelevant).map(unreadableToJson);
-  const skippedProjects = run.unreadable.filter(({ isRelevant }) => !isRelevant);
+  const unreadable = run.unreadableProjects.filter(({ isRelevant }) => isRelevant).map(unreadableToJson);
+  const skippedProjects = run.unreadableProjects.filter(({ isRelevant }) => !isRelevant);
   const countProblems = (severity: LintProblemJson['severity']): number =>
     new Set(
       projects.flatMap(({ problems }) =>
@@ -176,7 +176,10 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
 }
 
 /** The names in a fix's own diff start at the project's folder, which differs from project to project. */
-function diffWithDisplayPaths({ diff, files }: LintFix, displayPath: (path: string) => string): string {
+function diffWithDisplayPaths(
+  { diff, patchedFiles: files }: LintFix,
+  displayPath: (path: string) => string,
+): string {
   return diff.replace(/^--- a\/(.+)\n\+\+\+ b\/\1$/gm, (header, name: string) => {
     const file = files.find((one) => one.name === name);
     return file ? `--- a/${displayPath(file.path)}\n+++ b/${displayPath(file.path)}` : header;

@@ -39,17 +39,17 @@ export interface LintOptions {
 }
 
 /** Compose's verdict on a fix. */
-export type ComposeConfirmation =
+export type ComposeFixVerdict =
   /** `incomplete`: Compose cannot read the project even without the fix, as when a variable or an env file is missing. */
   | { readonly kind: 'confirmed' | 'noCompose' | 'incomplete' }
   | { readonly kind: 'rejected'; readonly objection: Text };
 
 export interface ProjectFixAttempt extends LintFixAttempt {
   /** Set if the only fix would harm another project, with that project's file. */
-  readonly refused?: { readonly fix: LintFix; readonly file: string } | undefined;
+  readonly fixHarmingOtherProject?: { readonly fix: LintFix; readonly file: string } | undefined;
 }
 
-const patchedContentsOf = ({ files }: Pick<LintFix, 'files'>): Map<string, string> =>
+const patchedContentsOf = ({ patchedFiles: files }: Pick<LintFix, 'patchedFiles'>): Map<string, string> =>
   new Map(files.map(({ path, after }) => [path, after]));
 
 export class ProjectLint {
@@ -96,7 +96,7 @@ export class ProjectLint {
     const harmedFile = fix && this.#findHarmedProject(patchedContentsOf(fix), scope);
     if (!fix || !harmedFile) return firstAttempt;
     // Asking the other projects after each edit is slow, so that is done only once one of them has objected.
-    const findObjection = ({ files }: PatchDraft): Text | undefined => {
+    const findObjection = ({ changedFiles: files }: PatchDraft): Text | undefined => {
       const harmedProjectFile = this.#findHarmedProject(files, scope);
       return harmedProjectFile === undefined
         ? undefined
@@ -111,7 +111,7 @@ export class ProjectLint {
     });
     return attemptSparingOtherProjects.fix
       ? attemptSparingOtherProjects
-      : { ...attemptSparingOtherProjects, refused: { fix, file: harmedFile } };
+      : { ...attemptSparingOtherProjects, fixHarmingOtherProject: { fix, file: harmedFile } };
   }
 
   /**
@@ -122,7 +122,7 @@ export class ProjectLint {
   filesWithProblemIgnored({ id, rule, services }: LintProblem): PatchedFile[] | undefined {
     const files = filesWithIgnoreComments(this.#linter.setup, rule, services);
     if (!files.every(({ path }) => this.#projectFiles.mayWrite(path))) return undefined;
-    const { problems } = this.#withEditedFiles(patchedContentsOf({ files })).result;
+    const { problems } = this.#withEditedFiles(patchedContentsOf({ patchedFiles: files })).result;
     return problems.some((one) => one.id === id) ? undefined : files;
   }
 
@@ -130,7 +130,7 @@ export class ProjectLint {
   serversToBackUpFor(fix: LintFix): ServerToBackUp[] {
     const editedFiles = patchedContentsOf(fix);
     const otherProjectsServers = (this.#neighborProjects ?? [])
-      .filter(({ inputFiles }) => fix.files.some(({ path }) => inputFiles.includes(path)))
+      .filter(({ inputFiles }) => fix.patchedFiles.some(({ path }) => inputFiles.includes(path)))
       .flatMap((otherProblem) => {
         const after = undefinedOnFailure(() => otherProblem.#withEditedFiles(editedFiles)) ?? otherProblem;
         return findServersToBackUp(otherProblem.#linter.setup, after.#linter.setup);
@@ -173,9 +173,9 @@ export class ProjectLint {
   }
 
   /** Has Compose read the fixed files, in a copy. That starts a process, but needs no engine. @throws Failure */
-  async confirmWithCompose(fix: LintFix): Promise<ComposeConfirmation> {
+  async confirmWithCompose(fix: LintFix): Promise<ComposeFixVerdict> {
     const compose = new ComposeCli(createPasswordMask([this.#linter.setup, this.#linter.setupAfter(fix)]));
-    const labels = { ...this.#labels, isCheckout: false };
+    const labels = { ...this.#labels, isFreshCheckout: false };
     const readPatchedFile = (file: string): string | undefined =>
       patchedContentsOf(fix).get(file) ?? this.#projectFiles.read(file);
     const before = undefinedOnFailure(() => readComposeProject(labels, this.#projectFiles));
@@ -194,7 +194,7 @@ export class ProjectLint {
     }
     if (!resolvedProject) return { kind: 'noCompose' };
     const objection = await findComposeObjection(
-      fix.files,
+      fix.patchedFiles,
       { before, after },
       resolvedProject,
       compose,
@@ -209,7 +209,7 @@ const SEARCH_LIMITS = { depth: 4, entries: 5000 };
 /** The top of the repository, if that is near. */
 function repositoryRootOf(folder: string, machine: ProjectFiles): string {
   const ancestors = [folder, dirname(folder), dirname(dirname(folder)), dirname(dirname(dirname(folder)))];
-  return ancestors.find((one) => (machine.kindOf(join(one, '.git')) ?? 'absent') !== 'absent') ?? folder;
+  return ancestors.find((one) => (machine.pathKindOf(join(one, '.git')) ?? 'absent') !== 'absent') ?? folder;
 }
 
 /** The other projects in and around a project's folder, whether or not the user has asked about them. */

@@ -10,9 +10,9 @@ export interface LintResult {
   /** Each completes “Not checked: …”. */
   readonly notChecked: readonly Text[];
   /** How many problems a comment or an option has accepted. */
-  readonly ignored: number;
+  readonly ignoredCount: number;
   /** The services that were taken for Redis or Valkey. Empty if there is nothing to judge: one plain server, or none. */
-  readonly services: readonly string[];
+  readonly redisServiceNames: readonly string[];
 }
 
 /** Whether only running servers can complete the verdict. */
@@ -28,8 +28,8 @@ export interface LintProblem {
   /** An error is certain from the files. A warning depends on the machine, or on how the project is used. */
   readonly severity: 'error' | 'warning';
   /** One sentence, without a full stop. */
-  readonly what: Text;
-  readonly place: FilePosition;
+  readonly message: Text;
+  readonly position: FilePosition;
   /** The services that have this problem. For an error, they all have it because of this one position. */
   readonly services: readonly string[];
   /** Whether a fix can be tried. It may still turn out to be impossible. */
@@ -37,11 +37,11 @@ export interface LintProblem {
   /** Whether that fix corrects a certain error in place, and can change nothing else. */
   readonly fixIsSafe: boolean;
   /** The possible cost of a fix that is not safe, in a sentence. It is also the last line of `fixInstructions`. */
-  readonly risk: Text | undefined;
+  readonly fixRisk: Text | undefined;
   /** Why the fix was tried, but not made. */
   readonly fixWithheldReason?: Text;
   /** How to fix the problem: a description of each edit, or advice. */
-  readonly cure: readonly Text[];
+  readonly fixInstructions: readonly Text[];
 }
 
 /** All problems, those with a safe fix, or one. */
@@ -68,15 +68,15 @@ export const withWithheldReasons = (
 
 export interface LintFix {
   /** Contains secrets. */
-  readonly files: readonly PatchedFile[];
+  readonly patchedFiles: readonly PatchedFile[];
   /** A unified diff, without passwords. */
   readonly diff: string;
   /** The change in a few words, as the title of a Quick Fix. */
   readonly title: Text;
   /** The problems that the edits fix, with their positions before the fix. */
-  readonly fixed: readonly LintProblem[];
+  readonly fixedProblems: readonly LintProblem[];
   /** The result of checking the files again after the fix. */
-  readonly result: LintResult;
+  readonly resultAfterFix: LintResult;
   /** Whole sentences about a project that has run before, such as that its images have to be built again. */
   readonly cautions: readonly Text[];
 }

@@ -15,7 +15,7 @@ import {
   type UnreadableProject,
 } from './find-projects';
 import {
-  type ComposeConfirmation,
+  type ComposeFixVerdict,
   type LintOptions,
   type ProjectFixAttempt,
   ProjectLint,
@@ -30,13 +30,17 @@ import {
 
 /** The outcome of a project's fix. */
 export type LintFixOutcome =
-  | { readonly kind: 'planned'; readonly fix: LintFix; readonly atStake: () => readonly ServerToBackUp[] }
+  | {
+      readonly kind: 'planned';
+      readonly fix: LintFix;
+      readonly findServersToBackUp: () => readonly ServerToBackUp[];
+    }
   | {
       readonly kind: 'written';
       readonly fix: LintFix;
-      readonly confirmation: Exclude<ComposeConfirmation['kind'], 'rejected'>;
+      readonly composeVerdict: Exclude<ComposeFixVerdict['kind'], 'rejected'>;
       /** A sentence for each backup that was made first, or that the user has done without. */
-      readonly backups: readonly Text[];
+      readonly backupNotes: readonly Text[];
     }
   | { readonly kind: 'failed'; readonly fix: LintFix; readonly failure: Failure };
 
@@ -44,23 +48,23 @@ export interface LintedProject {
   readonly lint: ProjectLint;
   /** The result for the files as they are at the end of the run. */
   readonly result: LintResult;
-  readonly outcome?: LintFixOutcome | undefined;
+  readonly fixOutcome?: LintFixOutcome | undefined;
 }
 
-export type LintRunScope = Exclude<LintFixScope, LintProblem>;
+export type LintRunFixScope = Exclude<LintFixScope, LintProblem>;
 
 export interface LintRun extends Omit<ProjectSearchResult, 'projects'> {
   readonly projects: readonly LintedProject[];
   /** The gentlest scope in which a fix would change a file; set by `withSuggestedFixScope`. */
-  readonly suggestedFixScope?: LintRunScope | undefined;
+  readonly suggestedFixScope?: LintRunFixScope | undefined;
 }
 
 /** Starts no process, and writes nothing. @throws Failure */
 export function lintProjects(selection: ComposeProjectSelection, options: LintOptions): LintRun {
   const searchResult = findComposeProjects(selection, options.log);
-  const unreadable: UnreadableProject[] = [...searchResult.unreadable];
-  const otherProjects = searchResult.projects.map(({ choice }) => choice);
-  const projects = searchResult.projects.flatMap(({ choice, isRelevant }): LintedProject[] => {
+  const unreadable: UnreadableProject[] = [...searchResult.unreadableProjects];
+  const otherProjects = searchResult.projects.map(({ projectChoice: choice }) => choice);
+  const projects = searchResult.projects.flatMap(({ projectChoice: choice, isRelevant }): LintedProject[] => {
     try {
       const lint = new ProjectLint(choice, { ...options, otherProjects });
       return [{ lint, result: lint.result }];
@@ -78,13 +82,13 @@ export function lintProjects(selection: ComposeProjectSelection, options: LintOp
     ...searchResult,
     projects,
     // A file that exceeds a limit may define a topology, however the file was found.
-    unreadable: unreadable.map((one) =>
+    unreadableProjects: unreadable.map((one) =>
       isReadLimitFailure(one.failure) ? { ...one, isRelevant: true } : one,
     ),
   };
 }
 
-const hasFix = ({ result }: LintedProject, scope: LintRunScope): boolean =>
+const hasFix = ({ result }: LintedProject, scope: LintRunFixScope): boolean =>
   result.problems.some(({ mayBeFixed, fixIsSafe }) => (scope === 'safe' ? fixIsSafe : mayBeFixed));
 
 /** Tries fixes until one edit succeeds, so that no command is suggested in vain. */
@@ -101,7 +105,10 @@ export function withSuggestedFixScope(run: LintRun): LintRun {
   return { ...run, projects };
 }
 
-function refusalOutcome({ refused }: ProjectFixAttempt, scope: LintRunScope): LintFixOutcome | undefined {
+function refusalOutcome(
+  { fixHarmingOtherProject: refused }: ProjectFixAttempt,
+  scope: LintRunFixScope,
+): LintFixOutcome | undefined {
   if (!refused || scope === 'safe') return undefined;
   const failure = new Failure(
     text('The patch would break the project of {0}, which shares its files', refused.file),
@@ -113,7 +120,7 @@ function refusalOutcome({ refused }: ProjectFixAttempt, scope: LintRunScope): Li
 export function planLintFixes(
   selection: ComposeProjectSelection,
   options: LintOptions,
-  scope: LintRunScope = 'all',
+  scope: LintRunFixScope = 'all',
 ): LintRun {
   const run = lintProjects(selection, options);
   const patchedFiles = new Map<string, string>();
@@ -128,12 +135,12 @@ export function planLintFixes(
     const lint = new ProjectLint(project.lint.choice, patchedOptions);
     const attempt = lint.planFix(scope);
     const { fix, withheldReasons } = attempt;
-    for (const { path, after } of fix?.files ?? []) patchedFiles.set(path, after);
+    for (const { path, after } of fix?.patchedFiles ?? []) patchedFiles.set(path, after);
     return {
       ...project,
       result: withWithheldReasons(project.result, withheldReasons),
-      outcome: fix
-        ? { kind: 'planned', fix, atStake: () => lint.serversToBackUpFor(fix) }
+      fixOutcome: fix
+        ? { kind: 'planned', fix, findServersToBackUp: () => lint.serversToBackUpFor(fix) }
         : refusalOutcome(attempt, scope),
     };
   });
@@ -151,7 +158,7 @@ export async function writeLintFixes(
   options: LintOptions,
   engine: ProjectEngineAccess,
   operation: OperationContext,
-  scope: LintRunScope = 'all',
+  scope: LintRunFixScope = 'all',
   stopsServers = false,
 ): Promise<LintRun> {
   const run = lintProjects(selection, options);
@@ -163,7 +170,7 @@ export async function writeLintFixes(
       : lint;
   const attempts = new Map<
     LintedProject,
-    Pick<ProjectFixAttempt, 'withheldReasons'> & Pick<LintedProject, 'outcome'>
+    Pick<ProjectFixAttempt, 'withheldReasons'> & Pick<LintedProject, 'fixOutcome'>
   >();
   for (const project of run.projects.filter((one) => hasFix(one, scope))) {
     if (operation.signal.aborted) break;
@@ -172,13 +179,13 @@ export async function writeLintFixes(
     const outcome = attempt.fix
       ? await writeFix(attempt.fix, lint, engine, operation, stopsServers)
       : refusalOutcome(attempt, scope);
-    if (outcome?.kind === 'written') writtenFiles.push(...outcome.fix.files.map(({ path }) => path));
-    attempts.set(project, { outcome, withheldReasons: attempt.withheldReasons });
+    if (outcome?.kind === 'written') writtenFiles.push(...outcome.fix.patchedFiles.map(({ path }) => path));
+    attempts.set(project, { fixOutcome: outcome, withheldReasons: attempt.withheldReasons });
   }
   const projects = run.projects.map((project): LintedProject => {
-    const { outcome, withheldReasons = new Map() } = attempts.get(project) ?? {};
+    const { fixOutcome: outcome, withheldReasons = new Map() } = attempts.get(project) ?? {};
     const lint = currentLintOf(project);
-    return { lint, outcome, result: withWithheldReasons(lint.result, withheldReasons) };
+    return { lint, fixOutcome: outcome, result: withWithheldReasons(lint.result, withheldReasons) };
   });
   return { ...run, projects };
 }
@@ -202,10 +209,10 @@ async function writeFix(
       () => writeComposePatch(fix),
       {
         stopsServers,
-        check: () => assertPatchInputsUnchanged(fix),
+        checkBeforeStopping: () => assertPatchInputsUnchanged(fix),
       },
     );
-    return { kind: 'written', fix, confirmation: confirmation.kind, backups };
+    return { kind: 'written', fix, composeVerdict: confirmation.kind, backupNotes: backups };
   } catch (error) {
     const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;
     if (!(failure instanceof Failure)) throw failure;

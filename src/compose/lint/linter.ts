@@ -29,7 +29,7 @@ import {
 import { createPasswordMask, maskTextArgs } from '../passwords';
 import type { ComposeProblem } from '../problem';
 import { describeMisplacedServices } from '../read/file-layout';
-import { UnreadableFile } from '../read/limits';
+import { UnreadableFileFailure } from '../read/limits';
 import { UnknownPathFailure } from '../read/load';
 import type { ComposeProject, ComposeProjectLabels, EditableComposeFileSystem } from '../read/model';
 import type { LintRule } from '../rules';
@@ -57,12 +57,17 @@ export interface LintSettings {
  * refuses such a file, because the servers of a running project can still be diagnosed with it.
  * @throws UnreadableFile
  */
-function refuseOtherEncodings({ projects, machine, contentOf }: ComposeSetup): void {
+function refuseOtherEncodings({ projects, fileSystem: machine, contentOf }: ComposeSetup): void {
   for (const file of projects.flatMap(({ composeFiles }) => composeFiles)) {
     const start = machine.invalidUtf8At?.(file);
     if (start === undefined) continue;
     const what = text('{0} is not saved as UTF-8, so Compose rejects it', file);
-    throw new UnreadableFile(what, { file, start, end: start + 1 }, contentOf(file), 'save it as UTF-8');
+    throw new UnreadableFileFailure(
+      what,
+      { file, start, end: start + 1 },
+      contentOf(file),
+      'save it as UTF-8',
+    );
   }
 }
 
@@ -70,7 +75,7 @@ function refuseOtherEncodings({ projects, machine, contentOf }: ComposeSetup): v
 function refuseInvisibleCharacters(setup: ComposeSetup): void {
   const [strayChar] = strayCharsRejectedByCompose(setup);
   if (strayChar)
-    throw new UnreadableFile(
+    throw new UnreadableFileFailure(
       describeRejectedChar(strayCharName(strayChar, setup)),
       strayChar,
       setup.contentOf(strayChar.file),
@@ -97,18 +102,19 @@ export class ComposeLinter {
     { ignore, hostInterfaces }: LintSettings,
   ) {
     this.#sources = {
-      projects: [{ ...labels, isCheckout: true }],
+      projects: [{ ...labels, isFreshCheckout: true }],
       containers: [],
       nodes: [],
-      machine,
+      fileSystem: machine,
       servicesResolvedByCompose: [],
     };
-    this.#liveState = { ...stateWithoutServers(hostInterfaces), ignored: ignore };
+    this.#liveState = { ...stateWithoutServers(hostInterfaces), ignoredRules: ignore };
     this.setup = readComposeSetup(this.#sources);
     refuseOtherEncodings(this.setup);
     this.#check = checkProjectFiles(this.setup, this.#liveState);
     if (checkedMembersOf(this.#check).length === 0) refuseInvisibleCharacters(this.setup);
-    const failure = checkedMembersOf(this.#check).find(({ service }) => service.failure)?.service.failure;
+    const failure = checkedMembersOf(this.#check).find(({ service }) => service.readFailure)?.service
+      .readFailure;
     if (failure && !(failure instanceof UnknownPathFailure)) throw failure;
     this.result = this.#toLintResult(this.#check, this.setup);
   }
@@ -131,7 +137,7 @@ export class ComposeLinter {
     });
     const mask = createPasswordMask([this.setup, fixResult.draft.setup]);
     const withheld = new Map<string, Text>();
-    for (const key of fixResult.check.problems.map(composeProblemKey)) {
+    for (const key of fixResult.checkResult.problems.map(composeProblemKey)) {
       const harm = fixResult.harmsByProblemKey.get(key);
       const obstacle = fixResult.obstaclesByProblemKey.get(key);
       const why = harm
@@ -168,16 +174,16 @@ export class ComposeLinter {
     const patch = buildComposePatch(this.setup, fixResult.draft);
     if (!patch) return undefined;
     const { setup } = fixResult.draft;
-    const remainingKeys = new Set(fixResult.check.problems.map(composeProblemKey));
+    const remainingKeys = new Set(fixResult.checkResult.problems.map(composeProblemKey));
     const isGone = (one: LintProblem) =>
       !this.#problemsByLintProblem.get(one)?.some((part) => remainingKeys.has(composeProblemKey(part)));
     const appliedChanges = fixResult.fixedProblems.flatMap(({ changes }) => changes);
     const fix: LintFix = {
-      files: patch.files,
+      patchedFiles: patch.patchedFiles,
       diff: patch.diff,
       title: maskTextArgs(describeFixTitle(appliedChanges, this.setup), mask),
-      fixed: [...this.result.problems.filter(isGone), ...this.#problemsRevealedByFix(fixResult)],
-      result: this.#toLintResult(fixResult.check, setup),
+      fixedProblems: [...this.result.problems.filter(isGone), ...this.#problemsRevealedByFix(fixResult)],
+      resultAfterFix: this.#toLintResult(fixResult.checkResult, setup),
       cautions: cautionsOfFix(this.#check, this.setup, fixResult),
     };
     this.#setupsAfterFix.set(fix, setup);
@@ -195,47 +201,49 @@ export class ComposeLinter {
   }
 
   #toLintResult(check: StartCheckResult, setup: ComposeSetup): LintResult {
-    const { machine } = setup;
+    const { fileSystem: machine } = setup;
     const mask = createPasswordMask([setup]);
     const maskText = (one: Text): Text => maskTextArgs(one, mask);
     // Each error is marked where it has to be corrected. A warning is said once, however many services have it.
     const groupKeyOf = (one: ComposeProblem): string => {
       const { file, start } = visibleProblemSpanOf(one, machine);
-      return `${one.rule} ${render(one.what(''))} ${one.isUncertain ? '' : `${file} ${start}`}`;
+      return `${one.rule} ${render(one.describeForServices(''))} ${one.isUncertain ? '' : `${file} ${start}`}`;
     };
     const problems = groupBy(check.problems, groupKeyOf).map((similarProblems) => {
       const [first] = similarProblems;
-      const risk = similarProblems.find((one) => one.risk)?.risk;
+      const risk = similarProblems.find((one) => one.fixRisk)?.fixRisk;
       const span = visibleProblemSpanOf(first, machine);
       const problem: LintProblem = {
         id: mask(composeProblemKey(first)),
         rule: first.rule,
         setting: first.setting && mask(first.setting),
         severity: similarProblems.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
-        what: maskText(first.what(joinServiceNames(similarProblems.map(({ member }) => member)))),
-        place: filePositionOf(span, setup.contentOf(span.file)),
+        message: maskText(
+          first.describeForServices(joinServiceNames(similarProblems.map(({ member }) => member))),
+        ),
+        position: filePositionOf(span, setup.contentOf(span.file)),
         services: [...new Set(similarProblems.map(({ member }) => serviceNameOf(member)))],
         mayBeFixed: similarProblems.some(canBePatched),
         fixIsSafe: similarProblems.every(hasSafeFix),
-        risk: risk && maskText(risk),
-        cure: [...describeFixes(similarProblems, setup), ...(risk ? [risk] : [])].map(maskText),
+        fixRisk: risk && maskText(risk),
+        fixInstructions: [...describeFixes(similarProblems, setup), ...(risk ? [risk] : [])].map(maskText),
       };
       this.#problemsByLintProblem.set(problem, similarProblems);
       return problem;
     });
 
-    const unchecked = mergeTextsByService(firstOfEach(check.unchecked, (one) => render(one)));
+    const unchecked = mergeTextsByService(firstOfEach(check.notChecked, (one) => render(one)));
     const misplacedServices = setup.projects.flatMap(({ yamlRoots }) =>
       yamlRoots.flatMap(describeMisplacedServices),
     );
     return {
       problems: problems.toSorted(
-        ({ place: a }, { place: b }) =>
+        ({ position: a }, { position: b }) =>
           a.file.localeCompare(b.file) || a.line - b.line || a.column - b.column,
       ),
       notChecked: [...unchecked, ...misplacedServices].map(maskText),
-      ignored: new Set(check.ignoredProblems.map(groupKeyOf)).size,
-      services: [...new Set(checkedMembersOf(check).map(serviceNameOf))],
+      ignoredCount: new Set(check.ignoredProblems.map(groupKeyOf)).size,
+      redisServiceNames: [...new Set(checkedMembersOf(check).map(serviceNameOf))],
     };
   }
 
@@ -253,7 +261,7 @@ export class ComposeLinter {
     return this.#toLintResult({ ...this.#check, problems }, setup).problems.map((one) => ({
       ...one,
       id: mask(one.id),
-      what: maskTextArgs(one.what, mask),
+      message: maskTextArgs(one.message, mask),
     }));
   }
 }

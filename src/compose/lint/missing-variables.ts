@@ -2,7 +2,7 @@
 
 import { type Text, text } from '../../core/model/text';
 import type { ComposeTopologyGroup } from '../checks/check-context';
-import { wordsOfStart } from '../checks/host-alias';
+import { settingOrCommandWordsOf } from '../checks/host-alias';
 import type { ComposeProblem } from '../problem';
 import type { ComposeFileSystem, UnsetVariable } from '../read/model';
 import { type ComposeMember, type ComposeSetup, isServerMember } from '../setup';
@@ -19,12 +19,12 @@ const SAMPLE_ENV_FILES = [
 
 /** A variable of the container matters if a setting has it, or if a script that is not read may use it. */
 function relevantUnsetVariables({ service, start }: ComposeMember): UnsetVariable[] {
-  const words = wordsOfStart(start);
+  const words = settingOrCommandWordsOf(start);
   return service.unsetVariables.filter(
     ({ name, isInEnvironment }) =>
       !isInEnvironment ||
       !words ||
-      words.some(({ chars }) => chars.some(({ unset: unsetNames }) => unsetNames === name)),
+      words.some(({ chars }) => chars.some(({ unsetVariableName: unsetNames }) => unsetNames === name)),
   );
 }
 
@@ -39,7 +39,7 @@ export function missingVariableProblems(
     ),
   );
   const commonDetails = { rule: 'missing-value', isUncertain: true, changes: [] } as const;
-  const { machine, projects } = setup;
+  const { fileSystem: machine, projects } = setup;
   const folder = projects[0]?.folder ?? '';
   const envFileProblems = [...members].flatMap((member): ComposeProblem | [] => {
     const { missingEnvFile: file } = member.service;
@@ -53,7 +53,7 @@ export function missingVariableProblems(
       setting: 'env_file',
       member,
       span: file.span,
-      what: (names) => text('{0} would not start without the env file {1}', names, name),
+      describeForServices: (names) => text('{0} would not start without the env file {1}', names, name),
       advice: sampleSuffix ? text('Create it from {0}.', name + sampleSuffix) : undefined,
     };
   });
@@ -62,7 +62,7 @@ export function missingVariableProblems(
     setting: 'variables',
     member,
     span: relevantUnsetVariables(member)[0]?.span,
-    what: () =>
+    describeForServices: () =>
       unsetNames.length === 1
         ? text('The variable {0} is not set, so nothing that depends on it was checked', unsetNames.join())
         : text(

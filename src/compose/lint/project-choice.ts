@@ -10,7 +10,7 @@ import { readComposeProject } from '../read/project';
  */
 export type ComposeProjectChoice = Omit<
   ComposeProjectLabels,
-  'name' | 'servicesWithContainers' | 'isCheckout'
+  'name' | 'servicesWithContainers' | 'isFreshCheckout'
 >;
 
 /**
@@ -47,13 +47,13 @@ export function projectLabelsOf(
   const labels = {
     ...choice,
     name: normalizeProjectName(basename(choice.folder)) || 'project',
-    isCheckout: true,
+    isFreshCheckout: true,
   };
   const mayDeclareName = [...choice.files, ...choice.envFiles, machine.resolve(choice.folder, '.env')].some(
     (file) => /^["']?name\b|COMPOSE_PROJECT_NAME/m.test(machine.read(file) ?? ''),
   );
   const writtenName = mayDeclareName
     ? readComposeProject(labels, machine).declaredName
-    : machine.variables.COMPOSE_PROJECT_NAME;
+    : machine.shellVariables.COMPOSE_PROJECT_NAME;
   return { ...labels, name: normalizeProjectName(writtenName ?? '') || labels.name };
 }

@@ -53,7 +53,7 @@ export async function findComposeObjection(
     shellFolder,
     ...allServicesOfProject(ourReadings.after).flatMap(({ build }) => build?.context ?? []),
   ];
-  const checkCopy = async (copy: ScratchProject): Promise<Text | undefined> => {
+  const checkCopy = async (copy: TempProjectCopy): Promise<Text | undefined> => {
     for (const [index, profiles] of choicesOfProfiles(ourReadings).entries()) {
       const before =
         index === 0
@@ -79,7 +79,7 @@ export async function findComposeObjection(
     }
     return undefined;
   };
-  return withScratchProject(files, folders, machine.log, checkCopy).catch(catchFailure(asObjection));
+  return withTempProjectCopy(files, folders, machine.log, checkCopy).catch(catchFailure(asObjection));
 }
 
 const asObjection = (failure: Failure): Text =>
@@ -119,7 +119,7 @@ const SCRATCH_PREFIX = 'topology-lab-patch-';
 const MAX_SCRATCH_AGE_MS = 600_000;
 
 /** A private copy of the files that Compose reads, in which it can check a patch before any file of the user changes. */
-interface ScratchProject {
+interface TempProjectCopy {
   readonly pathInCopy: (original: string) => string;
   /** Turns the copy's paths in some text or JSON into the originals. */
   readonly restorePaths: (output: string) => string;
@@ -131,11 +131,11 @@ interface ScratchProject {
  * @param folders the folders that have to exist
  * @throws Failure
  */
-export async function withScratchProject<T>(
+export async function withTempProjectCopy<T>(
   files: ReadonlyMap<string, Buffer>,
   folders: readonly string[],
   log: Log,
-  work: (copy: ScratchProject) => Promise<T>,
+  callback: (copy: TempProjectCopy) => Promise<T>,
 ): Promise<T> {
   await removeAbandonedCopies().catch(debugOnError(log, 'earlier copies'));
   // Compose prints some paths with their links resolved, and the temporary folder of macOS is behind one.
@@ -153,7 +153,7 @@ export async function withScratchProject<T>(
     } catch (error) {
       throwCopyFailure(error);
     }
-    return await work(copy);
+    return await callback(copy);
   } finally {
     process.off('exit', remove);
     remove();
@@ -165,7 +165,7 @@ function throwCopyFailure(cause: unknown): never {
 }
 
 /** Windows has a root for each drive and share. */
-function scratchProjectAt(scratchRoot: string, paths: readonly string[]): ScratchProject {
+function scratchProjectAt(scratchRoot: string, paths: readonly string[]): TempProjectCopy {
   const roots = [...new Set(paths.map((path) => parse(path).root))];
   const scratchRootFor = (root: string) => join(scratchRoot, `${roots.indexOf(root)}-root`);
   const escapeForJson = (path: string) => JSON.stringify(path).slice(1, -1);

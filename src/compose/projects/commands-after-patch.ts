@@ -8,7 +8,7 @@ import type { ComposePatch, PatchRolloutStep } from '../../core/model/observed/n
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
-import { shellAccessOf } from '../../diagnosis/repair-plans/manual-steps';
+import { cliAccessEvidenceOf } from '../../diagnosis/repair-plans/manual-steps';
 import { type ComposeProjectState, planRolloutStep } from '../plan-rollout';
 import type { ComposeProject } from '../read/model';
 import type { ComposeSetup } from '../setup';
@@ -36,8 +36,8 @@ export async function planPatchRolloutSteps(
   compose: ComposeCli,
 ): Promise<PatchRolloutStep[]> {
   const { engineProjects, topology } = runningProject;
-  const { machine } = setups.after;
-  const engineOptions = shellAccessOf(topology).docker?.slice(1);
+  const { fileSystem: machine } = setups.after;
+  const engineOptions = cliAccessEvidenceOf(topology).docker?.slice(1);
   const steps: PatchRolloutStep[] = [];
   for (const [index, project] of setups.before.projects.entries()) {
     const plannedStep = planRolloutStep(
@@ -47,7 +47,7 @@ export async function planPatchRolloutSteps(
       await readProjectState(project, runningProject, compose),
     );
     if (!plannedStep) continue;
-    const { invocations, ...effect } = plannedStep;
+    const { projectCommands: invocations, ...effect } = plannedStep;
     const patchedProject = setups.after.projects[index] ?? project;
     steps.push({
       ...effect,

@@ -67,7 +67,7 @@ export class ComposeCli {
       files: [CONFIG_OUTPUT_NAME],
       envFiles: [],
     };
-    return readComposeProject(labels, { resolve, read, variables: { COMPOSE_PROFILES: '*' } });
+    return readComposeProject(labels, { resolve, read, shellVariables: { COMPOSE_PROFILES: '*' } });
   }
 
   /**

@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { ContainerRow } from '../../core/docker/containers/container-row';
+import type { ContainerSummary } from '../../core/docker/containers/container-row';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { hasImage } from '../../core/docker/images/images';
@@ -17,7 +17,7 @@ export interface ContainerDataLocation {
   readonly kind: 'container';
   readonly name: string;
   readonly server: ServerToBackUp;
-  readonly row: ContainerRow;
+  readonly row: ContainerSummary;
 }
 
 /** A data folder in named volumes or folders of the machine that no container has mounted, as after `down`. */
@@ -53,8 +53,8 @@ export async function findDataLocations(
 const resolveSymlinks = (folder: string): string => (existsSync(folder) ? realpathSync(folder) : folder);
 
 /** A project may also have been started with `--project-name`, which only its containers tell. */
-function namesOfProject({ project }: ServerToBackUp, rows: readonly ContainerRow[]): string[] {
-  const isFromProjectFolder = ({ rawLabels }: ContainerRow): boolean => {
+function namesOfProject({ project }: ServerToBackUp, rows: readonly ContainerSummary[]): string[] {
+  const isFromProjectFolder = ({ rawLabels }: ContainerSummary): boolean => {
     const workingDir = rawLabels['com.docker.compose.project.working_dir'];
     if (!workingDir) return false;
     const { folder } = locateProjectFiles({ workingDir, configFiles: '', environmentFile: '' });
@@ -72,7 +72,7 @@ async function findServerDataLocations(
   engine: Engine,
   server: ServerToBackUp,
   project: string,
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   signal: AbortSignal,
 ): Promise<ProjectDataLocation[]> {
   const serviceRows = rows.filter(
@@ -127,7 +127,7 @@ async function dataFileMayExist(
   // The name of a volume that depends on an unset variable begins with a question mark.
   if (kind === 'volume') return !source.startsWith('?') && hasVolume(engine, source, signal);
   // The folder is on the engine's machine, where the project cannot have run without its image.
-  if (!engine.local)
+  if (!engine.isLocal)
     return (await Promise.all(images.map((one) => hasImage(engine, one, signal)))).includes(true);
   try {
     const path = hostPathOf(file);

@@ -13,10 +13,19 @@ export function nextStartToJson(nextStart: NextStartPrediction, translate?: Tran
   const renderText = (one: Text) => render(one, translate);
   return {
     files: nextStart.files,
-    checked: nextStart.isRead,
+    checked: nextStart.wereFilesRead,
     outlook: nextStart.outlook.map(renderText),
     problems: nextStart.problems.map(
-      ({ rule, what, losesData, places, nodeIds, findingIds, isPatched, byHand }) => ({
+      ({
+        rule,
+        what,
+        losesData,
+        filePositions: places,
+        nodeIds,
+        findingIds,
+        isPatched,
+        manualSteps: byHand,
+      }) => ({
         rule,
         what: renderText(what),
         losesData,
@@ -29,24 +38,26 @@ export function nextStartToJson(nextStart: NextStartPrediction, translate?: Tran
     ),
     notChecked: nextStart.notChecked.map(renderText),
     obstacle: nextStart.obstacle && renderText(nextStart.obstacle),
-    obstaclePlace: nextStart.obstaclePlace && {
-      file: nextStart.obstaclePlace.file,
-      line: nextStart.obstaclePlace.line,
-      column: nextStart.obstaclePlace.column,
+    obstaclePlace: nextStart.obstaclePosition && {
+      file: nextStart.obstaclePosition.file,
+      line: nextStart.obstaclePosition.line,
+      column: nextStart.obstaclePosition.column,
     },
     patch: nextStart.patch && patchToJson(nextStart.patch),
   };
 }
 
-const patchToJson = ({ files, diff, review }: ComposePatch) => ({
+const patchToJson = ({ patchedFiles: files, diff, review }: ComposePatch) => ({
   files: files.map(({ path }) => path),
   diff,
   checkedByCompose: review?.isCheckedByCompose === true,
-  nextSteps: (review?.steps ?? []).map(({ folder, commands, emptiedServices, nodesAtRiskOfDataLoss }) => ({
-    folder,
-    commands,
-    deletesKeysOf: [...emptiedServices, ...nodesAtRiskOfDataLoss],
-  })),
+  nextSteps: (review?.rolloutSteps ?? []).map(
+    ({ folder, commands, emptiedServices, nodesAtRiskOfDataLoss }) => ({
+      folder,
+      commands,
+      deletesKeysOf: [...emptiedServices, ...nodesAtRiskOfDataLoss],
+    }),
+  ),
 });
 
 /** The next start and its patch as Markdown, for assistants and reports. */
@@ -60,7 +71,7 @@ export function nextStartMarkdown(nextStart: NextStartPrediction, translate?: Tr
     ...nextStart.outlook.flatMap(renderText).map((line) => `- ${line}`),
     ...nextStart.problems.flatMap((problem) => [
       `- **${render(problem.what, translate)}** (${formatProblemLocations(problem)})`,
-      ...problem.byHand.flatMap(renderText).map((line) => `  - ${line}`),
+      ...problem.manualSteps.flatMap(renderText).map((line) => `  - ${line}`),
     ]),
     ...[describeUncheckedInNextStart(nextStart), describeNextStartObstacle(nextStart)]
       .flatMap(renderText)

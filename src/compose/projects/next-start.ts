@@ -6,7 +6,7 @@ import type { TopologyExamination } from '../../core/model/rules/examination';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { UnreadableFile } from '../read/limits';
+import { UnreadableFileFailure } from '../read/limits';
 import { readComposeProjectsOnEngine } from './project-containers';
 
 /**
@@ -16,7 +16,11 @@ import { readComposeProjectsOnEngine } from './project-containers';
  * @param ignoredRules the rules whose problems the user accepts
  */
 export async function predictNextStart(
-  { monitor, log, isTrusted }: Pick<Application, 'monitor' | 'log' | 'isTrusted'>,
+  {
+    monitor,
+    log,
+    isWorkspaceTrusted: isTrusted,
+  }: Pick<Application, 'monitor' | 'log' | 'isWorkspaceTrusted'>,
   { topology, findings }: TopologyExamination,
   repairedFindings: readonly Finding[] = [],
   ignoredRules: readonly string[] = [],
@@ -28,7 +32,7 @@ export async function predictNextStart(
     const engineProjects = await readComposeProjectsOnEngine(engine, topology);
     files = engineProjects.projects.flatMap((project) => project.files);
     if (files.length === 0) return undefined;
-    if (!engine.local)
+    if (!engine.isLocal)
       return uncheckedNextStart(
         files,
         text('The engine is on another machine, and its Compose files may be too'),
@@ -45,12 +49,14 @@ export async function predictNextStart(
     const { readNextStart } = await import('./read-next-start');
     return await readNextStart(
       { engine, engineProjects, topology, log },
-      { findings, repaired: repairedFindings, ignored: ignoredRules },
+      { findings, repairedFindings, ignoredRules },
     );
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const nextStart = uncheckedNextStart(files, describeWithCause(error));
-    return error instanceof UnreadableFile ? { ...nextStart, obstaclePlace: error.place } : nextStart;
+    return error instanceof UnreadableFileFailure
+      ? { ...nextStart, obstaclePosition: error.position }
+      : nextStart;
   }
 }
 
@@ -86,9 +92,9 @@ const describeMissingFolder = (folder: string): Text =>
 const uncheckedNextStart = (files: readonly string[], obstacle: Text): NextStartPrediction => ({
   files,
   obstacle,
-  isRead: false,
+  wereFilesRead: false,
   patch: undefined,
-  readNodeIds: [],
+  predictedNodeIds: [],
   outlook: [],
   problems: [],
   notChecked: [],

@@ -25,7 +25,7 @@ import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { relistAllEngines } from '../../core/sessions/lookup';
 import { tryAndSaveLogin } from '../../diagnosis/discovery/enter-password';
 import { safetyBackupName, totalBackupKeys } from '../../topologies/backup/backup-layout';
-import { IDLE_SCRIPT } from '../../topologies/backup/backup-volume';
+import { WAIT_FOR_EOF_SCRIPT } from '../../topologies/backup/backup-volume';
 import { backUpNode, createBackup, tryDeleteBackup } from '../../topologies/backup/create-backup';
 import { findMastersHoldingKeys, type TopologyWithMasters } from '../../topologies/backup/data-masters';
 import { hasKeysFunctionsOrIndexes } from '../../topologies/compare-data/non-key-data';
@@ -99,10 +99,10 @@ export class ProjectBackups implements AsyncDisposable {
       'Stopped {0}, so that no write is lost. Start the project again with “up”.',
       this.#stoppedContainers.join(', '),
     );
-    return [...backups, ...(this.hasStoppedAny ? [stoppedRemark] : [])];
+    return [...backups, ...(this.hasStoppedServers ? [stoppedRemark] : [])];
   }
 
-  get hasStoppedAny(): boolean {
+  get hasStoppedServers(): boolean {
     return this.#stoppedContainers.length > 0;
   }
 
@@ -131,7 +131,7 @@ export class ProjectBackups implements AsyncDisposable {
    * @throws Failure
    */
   async blockWrites(): Promise<void> {
-    for (const { node } of this.#serversToStop) await this.#writeBlocks.add(node);
+    for (const { node } of this.#serversToStop) await this.#writeBlocks.blockWritesOn(node);
   }
 
   /** Leaves out the servers whose backup has failed. @throws Failure */
@@ -163,7 +163,7 @@ export class ProjectBackups implements AsyncDisposable {
 
   /** Makes no backup of a server without data. @throws Failure, Cancelled */
   async backUp(location: ProjectDataLocation): Promise<void> {
-    this.operation.step(text('Looking for data of {0}', location.name));
+    this.operation.reportStep(text('Looking for data of {0}', location.name));
     const backupPromise =
       location.kind === 'mount' ? this.#backUpMount(location) : this.#backUpContainer(location);
     await backupPromise.catch(rethrowAsFailure(text('The backup was not created')));
@@ -172,7 +172,7 @@ export class ProjectBackups implements AsyncDisposable {
     if (this.#createdBackups.length > 0) await this.app.monitor.relistAfterOperation();
   }
 
-  async discard(): Promise<void> {
+  async discardBackups(): Promise<void> {
     const { monitor } = this.app;
     for (const { backup } of this.#createdBackups)
       await tryDeleteBackup(monitor, await monitor.connect(), backup);
@@ -198,7 +198,7 @@ export class ProjectBackups implements AsyncDisposable {
       name,
       row: { facts },
     } = location;
-    const { monitor, sessions } = this.app;
+    const { monitor, engineSessions: sessions } = this.app;
     if (facts.state === 'paused')
       throw new Failure(text('{0} is paused', name), { next: text('Unpause it first.') });
     if (facts.state !== 'running') return undefined;
@@ -206,7 +206,7 @@ export class ProjectBackups implements AsyncDisposable {
     await this.#discoveryPromise;
     const servers = await this.#queryServers(facts.id);
     const unresponsiveServer = servers.find(
-      ({ node }) => node.answer.kind !== 'data' && node.intended !== 'sentinel',
+      ({ node }) => node.pollResult.kind !== 'data' && node.intendedRole !== 'sentinel',
     );
     if (unresponsiveServer || servers.length === 0) {
       // A start script may still wait for something, or the server has just exited.
@@ -216,12 +216,12 @@ export class ProjectBackups implements AsyncDisposable {
     }
     const runningServers: RunningProjectServer[] = [];
     for (const server of servers) {
-      const { id, answer } = server.node;
-      if (answer.kind !== 'data') continue;
-      const { replication } = answer;
+      const { id, pollResult } = server.node;
+      if (pollResult.kind !== 'data') continue;
+      const { replication } = pollResult;
       // The replica's master has the same data, and is backed up if the fix endangers it.
       const isSyncedReplica =
-        replication.role === 'replica' && replication.link === 'up' && replication.readOnly;
+        replication.role === 'replica' && replication.linkStatus === 'up' && replication.readOnly;
       const hasUnreplicatedData =
         !isSyncedReplica &&
         (await mayHaveKeysOrModuleData({ name, connection: await monitor.connectionTo(id) }));
@@ -252,7 +252,7 @@ export class ProjectBackups implements AsyncDisposable {
     const { monitor } = this.app;
     const options = {
       progressTitle: text('Backing up the data of {0}', node.name),
-      effects: {},
+      intendedEffects: {},
       leavesNoUserChanges: true,
     };
     await runOperation(this.app, topology, options, this.operation, async (lockedOperation) => {
@@ -267,7 +267,10 @@ export class ProjectBackups implements AsyncDisposable {
         this.#createdBackups.push({ sourceName: node.name, backup, missesLaterWrites });
         return;
       }
-      const { saved: existingBackups } = await listBackups(await monitor.connect(), lockedOperation.signal);
+      const { completed: existingBackups } = await listBackups(
+        await monitor.connect(),
+        lockedOperation.signal,
+      );
       const name = safetyBackupName(topology.name, monitor.now(), existingBackups);
       const backup = await createBackup({ monitor, operation: lockedOperation }, topology.id, name, {
         ...cluster,
@@ -292,7 +295,7 @@ export class ProjectBackups implements AsyncDisposable {
 
   async #backUpMount(location: MountDataLocation): Promise<void> {
     const { signal } = this.operation;
-    if (this.app.isTrusted?.() === false)
+    if (this.app.isWorkspaceTrusted?.() === false)
       throw new Failure(text('In Restricted Mode, no container is started for the files of a workspace'), {
         next: text('Trust this workspace first.'),
       });
@@ -310,12 +313,12 @@ export class ProjectBackups implements AsyncDisposable {
       source: mount.source,
       target: HELPER_MOUNT_ROOT + mount.target,
     }));
-    const options = { image, script: IDLE_SCRIPT, networkDisabled: true, readOnlyMounts };
+    const options = { image, script: WAIT_FOR_EOF_SCRIPT, networkDisabled: true, readOnlyMounts };
     const helper = await startHelperContainer(engine, options, undefined, signal).catch((error: unknown) => {
       // Only the engine knows whether a folder exists on another machine.
       const isAbsent =
         error instanceof Failure && /bind source path does not exist/.test(engineErrorMessage(error.cause));
-      if (engine.local || !isAbsent) throw error;
+      if (engine.isLocal || !isAbsent) throw error;
     });
     if (!helper) return;
     try {
@@ -370,19 +373,19 @@ export class ProjectBackups implements AsyncDisposable {
     const node: NodeSnapshot = {
       id: container.id,
       name,
-      intended: 'master',
+      intendedRole: 'master',
       shard: undefined,
       index: 0,
       port: startup.expectedPort,
       container,
-      answer: { kind: 'notRunning', since: files.changedAt },
+      pollResult: { kind: 'notRunning', since: files.changedAt },
     };
     const topology: TopologySnapshot = {
       id: `compose-${server.project.name}`,
       name: server.project.name,
       origin: 'discovered',
       shape: 'replication',
-      engine: engine.id,
+      engineId: engine.id,
       spec: undefined,
       state: 'complete',
       nodes: [node],
@@ -404,7 +407,7 @@ export class ProjectBackups implements AsyncDisposable {
           }),
         });
     } finally {
-      await standInServer.end();
+      await standInServer.stopAndRemove();
     }
   }
 }
@@ -418,6 +421,6 @@ function unresponsiveFailure(name: string, node: NodeSnapshot | undefined): Fail
     return new Failure(text('{0} needs a password', name), {
       next: text('Use {0}.', userActionTitle('enterPassword')),
     });
-  const why = node.answer.kind === 'unreachable' ? node.answer.cause : undefined;
+  const why = node.pollResult.kind === 'unreachable' ? node.pollResult.cause : undefined;
   return new Failure(text('{0} is not responding', name), { ...(why && { why }) });
 }

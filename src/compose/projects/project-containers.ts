@@ -60,8 +60,12 @@ export async function readComposeProjectsOnEngine(
       imageId: Image,
       configHash: row.rawLabels[CONFIG_HASH_LABEL],
       bindMountSources: (Mounts ?? []).filter(({ Type }) => Type === 'bind').map(({ Source }) => Source),
-      image: await getOrCreate(images, Image, () => inspectImage(engine, Image)),
-      created: { entrypoint: [Config.Entrypoint ?? []].flat(), cmd: Config.Cmd ?? [], env: Config.Env ?? [] },
+      imageDefaults: await getOrCreate(images, Image, () => inspectImage(engine, Image)),
+      createdWith: {
+        entrypoint: [Config.Entrypoint ?? []].flat(),
+        cmd: Config.Cmd ?? [],
+        env: Config.Env ?? [],
+      },
       startedAt: engine.toLocalTime(Date.parse(State.StartedAt)),
       exitCode: State.Running && !State.Restarting ? undefined : State.ExitCode,
     };

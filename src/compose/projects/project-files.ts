@@ -33,7 +33,7 @@ const isInsideFolder = (file: string, folder: string): boolean => {
 
 /** The files of some Compose projects. Each is read once, so that all checks see the same. */
 export class ProjectFiles implements EditableComposeFileSystem {
-  readonly variables = process.env;
+  readonly shellVariables = process.env;
   readonly #contents = new Map<string, string | undefined>();
   readonly #encodings = new Map<string, FileEncoding>();
   readonly #readProblems = new Map<string, 'tooLarge' | 'unreadable'>();
@@ -59,7 +59,7 @@ export class ProjectFiles implements EditableComposeFileSystem {
 
   readonly relative = (folder: string, path: string): string => relative(folder, path).split(sep).join('/');
 
-  readonly kindOf = (path: string): PathKind | undefined =>
+  readonly pathKindOf = (path: string): PathKind | undefined =>
     getOrCreate(this.#kinds, path, () =>
       this.#tryFileOperation(path, () => {
         const status = statSync(path, { throwIfNoEntry: false });
@@ -72,7 +72,7 @@ export class ProjectFiles implements EditableComposeFileSystem {
       }),
     );
 
-  readonly namesIn = (folder: string): string[] =>
+  readonly listFolder = (folder: string): string[] =>
     this.#tryFileOperation(folder, () => readdirSync(folder)) ?? [];
 
   readonly isWritableByImageUser = (path: string): boolean =>
@@ -192,9 +192,9 @@ export class ProjectFiles implements EditableComposeFileSystem {
   }
 
   /** Runs a file operation. A failure is logged and gives undefined; the caller then reports the file as unreadable. */
-  #tryFileOperation<T>(file: string, work: () => T): T | undefined {
+  #tryFileOperation<T>(file: string, callback: () => T): T | undefined {
     try {
-      return work();
+      return callback();
     } catch (error) {
       this.log.debug(`${file}: ${errorMessage(error)}`);
       return undefined;

@@ -43,7 +43,7 @@ import { ProjectFiles } from './project-files';
  */
 export async function readNextStart(
   runningProject: RunningComposeTopology,
-  diagnosisState: Pick<LiveTopologyState, 'findings' | 'repaired' | 'ignored'>,
+  diagnosisState: Pick<LiveTopologyState, 'findings' | 'repairedFindings' | 'ignoredRules'>,
   mayReadAgain = true,
 ): Promise<NextStartPrediction> {
   const { engine, engineProjects, topology, log } = runningProject;
@@ -57,7 +57,7 @@ export async function readNextStart(
   const parsedSources: ComposeSources = {
     projects,
     containers,
-    machine,
+    fileSystem: machine,
     nodes: topology.nodes,
     servicesResolvedByCompose: [],
   };
@@ -93,7 +93,7 @@ export async function readNextStart(
     topology,
     networks: new Map(networks.flat()),
     hostInterfaces: await hostInterfacesOf(engine),
-    runs: await readRunFacts(runningProject),
+    runFactsByNodeId: await readRunFacts(runningProject),
     hashPassword: passwordFingerprint,
     hasDockerHostAlias: await resolvesDockerHostAlias(engine),
     isConfirmedByCompose: !resolvedProjects.includes(undefined),
@@ -105,7 +105,7 @@ export async function readNextStart(
     live.isConfirmedByCompose && unlistedServices.length > 0
       ? [text('whether Compose reads {0} the same way (it does not list that)', joinNames(unlistedServices))]
       : [];
-  const withOptionsAndUncheckedNotes = <T extends ComposePatch['result']>(
+  const withOptionsAndUncheckedNotes = <T extends ComposePatch['nextStartAfterPatch']>(
     result: T,
     setup: ComposeSetup,
   ): T => {
@@ -125,8 +125,8 @@ export async function readNextStart(
   if (!patch) return withOptionsAndUncheckedNotes(nextStart, before);
 
   const readPatchedFile = (file: string) =>
-    patch.files.find(({ path }) => path === file)?.after ?? machine.read(file);
-  const after = readComposeSetup({ ...sources, machine: { ...machine, read: readPatchedFile } });
+    patch.patchedFiles.find(({ path }) => path === file)?.after ?? machine.read(file);
+  const after = readComposeSetup({ ...sources, fileSystem: { ...machine, read: readPatchedFile } });
   for (const [index, composeReading] of resolvedProjects.entries()) {
     const ourReadings = {
       before: before.projects[index] as ComposeProject,
@@ -134,7 +134,7 @@ export async function readNextStart(
     };
     const objection =
       composeReading &&
-      (await findComposeObjection(patch.files, ourReadings, composeReading, compose, machine));
+      (await findComposeObjection(patch.patchedFiles, ourReadings, composeReading, compose, machine));
     if (objection) {
       const withoutPatch = planNextStart(sources, live, { mayPatch: false });
       return { ...withOptionsAndUncheckedNotes(withoutPatch, before), obstacle: objection };
@@ -142,18 +142,21 @@ export async function readNextStart(
   }
   const review: PatchReview = {
     isCheckedByCompose: live.isConfirmedByCompose,
-    otherInputs: otherInputsOf(patch, after, machine),
-    steps: await planPatchRolloutSteps(patch, { before, after }, runningProject, compose),
+    otherInputFiles: otherInputsOf(patch, after, machine),
+    rolloutSteps: await planPatchRolloutSteps(patch, { before, after }, runningProject, compose),
   };
   const atStake = findServersToBackUp(before, after, membersKeepingKeys(review, before));
-  const result = withOptionsAndUncheckedNotes(patch.result, after);
-  return { ...withOptionsAndUncheckedNotes(nextStart, before), patch: { ...patch, review, atStake, result } };
+  const result = withOptionsAndUncheckedNotes(patch.nextStartAfterPatch, after);
+  return {
+    ...withOptionsAndUncheckedNotes(nextStart, before),
+    patch: { ...patch, review, serversToBackUp: atStake, nextStartAfterPatch: result },
+  };
 }
 
 const serviceOf = (
   { project, service }: ProjectContainer,
   services: readonly ComposeService[],
-): ComposeService | undefined => services.find((one) => one.project === project && one.name === service);
+): ComposeService | undefined => services.find((one) => one.projectName === project && one.name === service);
 
 /** Goes by the image's name, which a build since the container's creation has moved to a newer image. */
 function withBuildTimes(
@@ -166,16 +169,19 @@ function withBuildTimes(
     const builtAt = await readImageBuildTime(engine, container.imageName).catch(
       debugOnError(log, container.imageName, isFailure),
     );
-    return { ...container, builtAt };
+    return { ...container, imageBuiltAt: builtAt };
   });
   return Promise.all(lookups);
 }
 
 /** The running servers that keep their keys through the commands after a patch. */
-function membersKeepingKeys({ steps }: PatchReview, { members }: ComposeSetup): ComposeMember[] {
+function membersKeepingKeys(
+  { rolloutSteps: steps }: PatchReview,
+  { members }: ComposeSetup,
+): ComposeMember[] {
   const emptiedServices = steps.flatMap((step) => step.emptiedServices);
   return members.filter(
-    ({ node, service }) => node?.answer.kind === 'data' && !emptiedServices.includes(service.name),
+    ({ node, service }) => node?.pollResult.kind === 'data' && !emptiedServices.includes(service.name),
   );
 }
 
@@ -203,10 +209,10 @@ function otherInputsOf(
   patch: ComposePatch,
   after: ComposeSetup,
   machine: ComposeFileSystem,
-): PatchReview['otherInputs'] {
+): PatchReview['otherInputFiles'] {
   return after.projects
     .flatMap(({ inputFiles }) => inputFiles)
-    .filter((file) => !patch.files.some(({ path }) => path === file))
+    .filter((file) => !patch.patchedFiles.some(({ path }) => path === file))
     .flatMap((path) => {
       const content = machine.read(path);
       return content === undefined ? [] : { path, before: content };
@@ -249,7 +255,7 @@ function describeNeededOptions(
   { services, profiles, defaultProfiles }: ComposeProject,
   containers: readonly ProjectContainer[],
 ): Text[] {
-  const countOf = ({ project, name }: ComposeService) =>
+  const countOf = ({ projectName: project, name }: ComposeService) =>
     containers.filter((one) => one.project === project && one.service === name).length;
   const defaultProfileSet = new Set(defaultProfiles);
   const optionalServices = services.filter(
@@ -299,7 +305,7 @@ async function readRunFacts({
     return [
       node.id,
       {
-        repaired: settingsChangedFor('repair'),
+        repairedSettings: settingsChangedFor('repair'),
         advisedSettings: settingsChangedFor('advice'),
         isFirstRun,
         parentProcess: parent,
@@ -319,10 +325,11 @@ const PRINT_PARENT_SCRIPT =
 async function readParentProcess(
   engine: Engine,
   containerId: string,
-  { answer }: NodeSnapshot,
+  { pollResult }: NodeSnapshot,
 ): Promise<string | undefined> {
-  if (answer.kind !== 'data' || answer.server.appendOnlyFile || !answer.server.keys) return undefined;
-  const { processId = 1 } = answer.server;
+  if (pollResult.kind !== 'data' || pollResult.server.isAofEnabled || !pollResult.server.keyCount)
+    return undefined;
+  const { processId = 1 } = pollResult.server;
   if (processId === 1) return undefined;
   const { stdout } = await execInContainer(engine, containerId, [
     'sh',

@@ -19,7 +19,7 @@ export async function regroupSplitProject(
   splitTopologies: readonly [TopologySnapshot, ...TopologySnapshot[]],
 ): Promise<boolean> {
   const engine = await monitor.connect();
-  if (!engine.local) return false;
+  if (!engine.isLocal) return false;
   const nodes = splitTopologies.flatMap((part) => part.nodes);
   const { projects, containers } = await readComposeProjectsOnEngine(engine, {
     ...splitTopologies[0],
@@ -27,7 +27,13 @@ export async function regroupSplitProject(
   });
   if (projects.length !== 1 || projects[0]?.name !== name) return false;
   const machine = new ProjectFiles(projects, log);
-  const setup = readComposeSetup({ projects, containers, machine, nodes, servicesResolvedByCompose: [] });
+  const setup = readComposeSetup({
+    projects,
+    containers,
+    fileSystem: machine,
+    nodes,
+    servicesResolvedByCompose: [],
+  });
   const isOneTopology = findTopologyGroups(setup, stateWithoutServers([])).some(
     ({ shape, members }) =>
       shape !== 'none' &&

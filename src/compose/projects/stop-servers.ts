@@ -9,8 +9,8 @@ import { firstOfEach } from '../../core/model/util/collections';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readDumpFileLocation } from '../../topologies/data-files/consistent-save';
 import type { NodeInTopology } from '../../topologies/nodes/node-handle';
-import type { Work } from '../../topologies/nodes/task';
-import { settleAll } from '../../topologies/nodes/wait';
+import type { OperationScope } from '../../topologies/nodes/operation-scope';
+import { awaitAllThenThrow } from '../../topologies/nodes/wait';
 import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import type { ContainerDataLocation } from './data-locations';
 
@@ -47,8 +47,11 @@ export async function selectServersToStop(
   );
 }
 
-function takesWrites({ node: { answer } }: NodeInTopology): boolean {
-  return answer.kind === 'data' && !(answer.replication.role === 'replica' && answer.replication.readOnly);
+function takesWrites({ node: { pollResult } }: NodeInTopology): boolean {
+  return (
+    pollResult.kind === 'data' &&
+    !(pollResult.replication.role === 'replica' && pollResult.replication.readOnly)
+  );
 }
 
 /** Whether the server that runs saves its data where, and in the way that, its next container will look for it. */
@@ -58,7 +61,7 @@ async function keepsKeysInNextContainer(
 ): Promise<boolean> {
   const { reloadsFrom, folders } = location.server;
   const [folder] = folders;
-  if (!reloadsFrom || !folder || node.answer.kind !== 'data') return false;
+  if (!reloadsFrom || !folder || node.pollResult.kind !== 'data') return false;
   const mountedNames = (location.row.mountSources ?? []).map((source) => basename(source));
   if (!folder.kept.every(({ mount }) => mountedNames.includes(basename(mount.source)))) return false;
   const dumpFile = await readDumpFileLocation({
@@ -66,7 +69,7 @@ async function keepsKeysInNextContainer(
     connection: await monitor.connectionTo(node.id),
   });
   if (`${dumpFile.folder}/${dumpFile.file}` !== folder.snapshotFile) return false;
-  if (reloadsFrom === 'aof') return node.answer.server.appendOnlyFile === true;
+  if (reloadsFrom === 'aof') return node.pollResult.server.isAofEnabled === true;
   // A shell may keep the stop signal from the server, which is then killed before it can save.
   const { runsOnlyServer } = await readServerStartup(await monitor.connect(), location.row.facts.id);
   return dumpFile.hasSavePoints && runsOnlyServer === true;
@@ -78,7 +81,7 @@ async function keepsKeysInNextContainer(
  * @throws Failure
  */
 export async function stopProjectServers(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   servers: readonly RunningProjectServer[],
   writeBlocks: WriteBlocks,
   stoppedNames: string[],
@@ -93,9 +96,9 @@ export async function stopProjectServers(
       ({ location }) => masterLocations.includes(location) === hasMaster,
     );
     writeBlocks.assertNoBlockLapsed();
-    await settleAll(
+    await awaitAllThenThrow(
       containersToStop.map(async ({ node, location }) => {
-        operation.step(text('Stopping {0}, which may save its data first', location.name));
+        operation.reportStep(text('Stopping {0}, which may save its data first', location.name));
         stoppedNames.push(location.name);
         await stopServerContainer(engine, requireContainer(node).id);
         for (const server of servers)

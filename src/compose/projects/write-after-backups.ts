@@ -89,7 +89,7 @@ export interface WriteAfterBackupsOptions {
   /** The user has agreed that running servers are stopped with their backups. */
   readonly stopsServers?: boolean | undefined;
   /** Runs after the backups, while no server has been stopped. If it throws, none is. */
-  readonly check?: () => void | Promise<void>;
+  readonly checkBeforeStopping?: () => void | Promise<void>;
 }
 
 /**
@@ -103,7 +103,7 @@ export async function writeAfterBackups(
   servers: readonly ServerToBackUp[],
   operation: OperationContext,
   writeFiles: () => Promise<void>,
-  { stopsServers = false, check }: WriteAfterBackupsOptions = {},
+  { stopsServers = false, checkBeforeStopping: check }: WriteAfterBackupsOptions = {},
 ): Promise<Text[]> {
   const remarks: Text[] = [];
   const skipBackupOrThrow = (what: Text, error: unknown): void => {
@@ -154,8 +154,8 @@ export async function writeAfterBackups(
     await writeFiles();
   } catch (error) {
     // The backup of a server without persistence is its only copy by now.
-    if (backups.hasStoppedAny) throw addChangesToFailure(error, backups.remarks);
-    await backups.discard();
+    if (backups.hasStoppedServers) throw addChangesToFailure(error, backups.remarks);
+    await backups.discardBackups();
     throw error;
   }
   return [...backups.remarks, ...remarks];

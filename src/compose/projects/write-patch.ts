@@ -11,11 +11,11 @@ import { decodeFile, detectFileEncoding, encodeFile } from './encoding';
  * @throws Failure
  */
 export async function writeComposePatch({
-  files,
+  patchedFiles: files,
   review,
-}: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
+}: Pick<ComposePatch, 'patchedFiles' | 'review'>): Promise<void> {
   // Fails if a file that is not patched, such as .env, has changed: the patch was made and checked with its old content.
-  await Promise.all((review?.otherInputs ?? []).map(readUnchangedFile));
+  await Promise.all((review?.otherInputFiles ?? []).map(readUnchangedFile));
   const originals = await Promise.all(
     files.map(async (file) => ({ file, bytes: await readUnchangedFile(file) })),
   );
@@ -43,10 +43,10 @@ export async function writeComposePatch({
 
 /** @throws Failure if the patch no longer fits the files */
 export async function assertPatchInputsUnchanged({
-  files,
+  patchedFiles: files,
   review,
-}: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
-  await Promise.all([...(review?.otherInputs ?? []), ...files].map(readUnchangedFile));
+}: Pick<ComposePatch, 'patchedFiles' | 'review'>): Promise<void> {
+  await Promise.all([...(review?.otherInputFiles ?? []), ...files].map(readUnchangedFile));
 }
 
 async function readUnchangedFile({ path, before }: Pick<PatchedFile, 'path' | 'before'>): Promise<Buffer> {

@@ -19,7 +19,7 @@ export function comparableServiceValues(service: ComposeService): Map<string, st
     working_dir: service.workingDir,
     // Compose does not print the content that comes from a variable.
     volumes: mounts
-      .map(({ kind, source, target, isReadOnly, content, variable }) =>
+      .map(({ kind, source, target, isReadOnly, inlineContent: content, contentVariable: variable }) =>
         [kind, source, target, isReadOnly, variable ?? tracedTextToString(content ?? [])].join(' '),
       )
       .sort(),
@@ -53,7 +53,7 @@ export const servicesComposeReadsDifferently = (
 ): ComposeService[] =>
   resolvedServices.flatMap((service) => {
     const ourService = ourServices.find(
-      ({ name, project }) => name === service.name && project === service.project,
+      ({ name, projectName: project }) => name === service.name && project === service.projectName,
     );
     return ourService &&
       differingKeys(comparableServiceValues(ourService), comparableServiceValues(service)).length > 0

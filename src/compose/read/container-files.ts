@@ -71,7 +71,7 @@ export class ServiceContainerFiles {
     readonly machine: ComposeFileSystem,
     private readonly emptyVolumes: readonly string[] = [],
   ) {
-    const { base, steps } = declaredImageOf(service, machine);
+    const { baseImage: base, dockerfileSteps: steps } = declaredImageOf(service, machine);
     this.baseImage = base;
     this.#dockerfileSteps = steps;
     this.#stockImage = findKnownImageByName(this.baseImage);
@@ -83,7 +83,7 @@ export class ServiceContainerFiles {
   }
 
   /** A file as this machine's files tell, or else as the present container has it. */
-  file(path: string): ContainerFileState {
+  fileStateAt(path: string): ContainerFileState {
     const { containerId } = this;
     const localState = this.localFileStateAt(path);
     if (localState.kind !== 'unseen' || containerId === undefined) return localState;
@@ -97,7 +97,7 @@ export class ServiceContainerFiles {
     );
   }
 
-  readonly isReplaced = (path: string): boolean =>
+  readonly isBaseImageFileReplaced = (path: string): boolean =>
     serviceMountAt(this.service, path) !== undefined ||
     this.#dockerfileSteps.some((step) => step.kind === 'run' && mayChangeFile(step.commands, path)) ||
     this.#firstReadable(this.#copySourcesOf(path)) !== undefined;
@@ -105,9 +105,9 @@ export class ServiceContainerFiles {
   #findLocalFile(path: string): ContainerFileState {
     const { service, machine } = this;
     const mount = serviceMountAt(service, path);
-    if (mount?.content)
+    if (mount?.inlineContent)
       return mount.target === path
-        ? { kind: 'text', content: toTracedFileContent(mount.content) }
+        ? { kind: 'text', content: toTracedFileContent(mount.inlineContent) }
         : UNKNOWN_FILE_STATE;
 
     if (mount && mount.kind !== 'fresh' && !this.emptyVolumes.includes(mount.source)) {

@@ -18,14 +18,15 @@ export type DockerfileStep =
 
 export interface DeclaredImage {
   /** The image itself, or the one on which it is built. */
-  readonly base: string;
-  readonly steps: readonly DockerfileStep[];
+  readonly baseImage: string;
+  readonly dockerfileSteps: readonly DockerfileStep[];
   /** Undefined unless the base is in the table of images, and all that the Dockerfile changes about it is understood. */
   readonly defaults: ImageDefaults | undefined;
 }
 
 export function declaredImageOf({ build, image }: ComposeService, machine: ComposeFileSystem): DeclaredImage {
-  if (!build) return { base: image, steps: [], defaults: findKnownImageByName(image)?.defaults };
+  if (!build)
+    return { baseImage: image, dockerfileSteps: [], defaults: findKnownImageByName(image)?.defaults };
   const stage = readLastStage(machine.read(build.dockerfile) ?? '', build);
   return build.isLastStage ? stage : { ...stage, defaults: undefined };
 }
@@ -33,14 +34,14 @@ export function declaredImageOf({ build, image }: ComposeService, machine: Compo
 class BuildStage {
   readonly steps: DockerfileStep[] = [];
   defaults: ImageDefaults | undefined;
-  folder: string;
+  workingDir: string;
   /** The stage's ENV and ARG values. */
   readonly variables = new Map<string, string>();
   hasCmdInstruction = false;
 
   constructor(readonly base: string) {
     this.defaults = findKnownImageByName(base)?.defaults;
-    this.folder = this.defaults?.workingDir ?? '/';
+    this.workingDir = this.defaults?.workingDir ?? '/';
   }
 
   changeDefaults(changes: Partial<ImageDefaults>): void {
@@ -77,7 +78,11 @@ function readLastStage(dockerfile: string, { args }: ServiceBuild): DeclaredImag
   }
   // The lines of a here-document are no instructions.
   const isUnderstood = !/^\s*(?:RUN|COPY|ADD)\b.*<<|^#\s*escape\s*=/im.test(dockerfile);
-  return { base: stage.base, steps: stage.steps, defaults: isUnderstood ? stage.defaults : undefined };
+  return {
+    baseImage: stage.base,
+    dockerfileSteps: stage.steps,
+    defaults: isUnderstood ? stage.defaults : undefined,
+  };
 }
 
 function wordsOf(argumentText: string): string[] {
@@ -95,8 +100,8 @@ function commandOf(argumentText: string): string[] {
 function applyInstruction(stage: BuildStage, instruction: string, argumentText: string): void {
   switch (instruction) {
     case 'WORKDIR':
-      stage.folder = resolveContainerPath(stage.folder, stage.expandVariables(argumentText));
-      stage.changeDefaults({ workingDir: stage.folder });
+      stage.workingDir = resolveContainerPath(stage.workingDir, stage.expandVariables(argumentText));
+      stage.changeDefaults({ workingDir: stage.workingDir });
       stage.steps.push({ kind: 'run', commands: [] });
       break;
     case 'RUN':
@@ -109,7 +114,7 @@ function applyInstruction(stage: BuildStage, instruction: string, argumentText: 
       stage.steps.push({
         kind: 'copy',
         from: argumentText.includes('--from') ? undefined : words.slice(0, -1),
-        to: resolveContainerPath(stage.folder, to),
+        to: resolveContainerPath(stage.workingDir, to),
         isIntoFolder: /(?:^\.|\/)$/.test(to),
       });
       break;

@@ -10,7 +10,7 @@ import {
   type StrayInvisibleChar,
   strayCharsIn,
 } from './invisible';
-import { memoizeByFileContent, UnreadableFile, undefinedOnFailure } from './limits';
+import { memoizeByFileContent, UnreadableFileFailure, undefinedOnFailure } from './limits';
 
 interface EnvAssignment {
   readonly name: string;
@@ -36,14 +36,14 @@ export function readEnvFile(
   variables: Map<string, TracedText>,
   scope: InterpolationScope,
 ): void {
-  const { variables: outerVariables, budget } = scope;
+  const { lookUpVariable: outerVariables, readBudget: budget } = scope;
   budget.spend(content.length, { file: path, start: 0, end: 0 });
   const lookUp: VariableLookup = (name) => outerVariables(name) ?? variables.get(name);
   const assignments = isRaw ? rawAssignmentsIn(path, content) : parseEnvFile(path, content).assignments;
   for (const { name, value, isLiteral } of assignments) {
     const resolvedValue =
       value && !isLiteral
-        ? interpolateVariables(value, { ...scope, variables: lookUp })
+        ? interpolateVariables(value, { ...scope, lookUpVariable: lookUp })
         : (value ?? outerVariables(name));
     if (resolvedValue) variables.set(name, resolvedValue);
   }
@@ -97,7 +97,7 @@ const parseEnvFile = memoizeByFileContent(
       return match;
     };
     const invalidFileError = (start: number, reason: string) =>
-      new UnreadableFile(
+      new UnreadableFileFailure(
         text('{0} is not a valid env file', file),
         { file, start, end: start },
         content,
@@ -111,7 +111,7 @@ const parseEnvFile = memoizeByFileContent(
       const match = consume(pattern);
       for (const strayChar of strayCharsIn(match?.[0] ?? '', match?.index ?? 0))
         if ((strayChar.start > 0 || content[0] !== '\ufeff') && !isAllowed(content.charAt(strayChar.start)))
-          strayChars.push({ ...strayChar, text: '' });
+          strayChars.push({ ...strayChar, newText: '' });
       return match;
     };
     for (

@@ -3,13 +3,13 @@
 import { text } from '../../core/model/text';
 import {
   type SourceSpan,
-  substituteVariable,
   type TracedText,
   tracedTextToString,
+  traceThroughVariable,
   unescapedChar,
   withoutEmptyValuePlaceholders,
 } from '../../core/startup/traced';
-import { hasUnknownChars, unknownSingleValue } from '../../core/startup/unknown-text';
+import { hasUnknownChars, unknownWordPlaceholder } from '../../core/startup/unknown-text';
 import { describeNestingTooDeep, MAX_NESTING_DEPTH, type ProjectReadBudget } from './limits';
 
 export type VariableLookup = (name: string) => TracedText | undefined;
@@ -17,8 +17,8 @@ export type VariableLookup = (name: string) => TracedText | undefined;
 const REFERENCE_START_PATTERN = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
 
 export interface InterpolationScope {
-  readonly variables: VariableLookup;
-  readonly budget: ProjectReadBudget;
+  readonly lookUpVariable: VariableLookup;
+  readonly readBudget: ProjectReadBudget;
   /** Whether a variable that is not set is unknown. Otherwise it is empty, as for Compose. */
   readonly isUnsetUnknown?: boolean | undefined;
 }
@@ -31,7 +31,7 @@ export const hasUnknownPart = (value: string | undefined): boolean => value?.inc
  * @throws UnreadableFile
  */
 export function interpolateVariables(source: TracedText, scope: InterpolationScope, depth = 0): TracedText {
-  const { variables: lookUp, budget, isUnsetUnknown } = scope;
+  const { lookUpVariable: lookUp, readBudget: budget, isUnsetUnknown } = scope;
   if (!source.some(({ char }) => char === '$')) return source;
   const chars = withoutEmptyValuePlaceholders(source);
   const sourceText = tracedTextToString(chars);
@@ -67,7 +67,7 @@ export function interpolateVariables(source: TracedText, scope: InterpolationSco
     const usesAlternative = operator.endsWith('-') ? !isSet : operator.endsWith('+') && isSet;
     const result = usesAlternative
       ? interpolateVariables(chars.slice(index + referenceStart.length, position - 1), scope, depth + 1)
-      : (value ?? (isUnsetUnknown && !operator.endsWith('+') ? unknownSingleValue() : []));
+      : (value ?? (isUnsetUnknown && !operator.endsWith('+') ? unknownWordPlaceholder() : []));
     // Each character remembers every definition that it has come through.
     budget.spend(
       result.reduce((size, { spans }) => size + 1 + spans.length, 0),
@@ -76,7 +76,12 @@ export function interpolateVariables(source: TracedText, scope: InterpolationSco
     // In `${A:-$B}`, the variable that is missing is B.
     const isThisVariableUnset = value === undefined && !(usesAlternative && hasUnknownChars(result));
     parts.push(
-      substituteVariable(result, chars.slice(index, position), name, isThisVariableUnset ? name : undefined),
+      traceThroughVariable(
+        result,
+        chars.slice(index, position),
+        name,
+        isThisVariableUnset ? name : undefined,
+      ),
     );
   }
   parts.push(chars.slice(position));

@@ -53,7 +53,7 @@ export const visibleTextOf = (source: string): string =>
 
 /** An invisible character, and what is meant in its place: a space or nothing. */
 export interface StrayInvisibleChar extends OffsetRange {
-  readonly text: string;
+  readonly newText: string;
 }
 
 /** Each invisible character in a part of a file, as it looks. @param from the offset of that part */
@@ -61,5 +61,5 @@ export const strayCharsIn = (part: string, from: number): StrayInvisibleChar[] =
   [...part.matchAll(INVISIBLE_PATTERN)].map(({ 0: char, index }) => ({
     start: from + index,
     end: from + index + 1,
-    text: visibleTextOf(char),
+    newText: visibleTextOf(char),
   }));

@@ -50,13 +50,13 @@ export const isReadLimitFailure = ({ what }: Failure): boolean =>
   );
 
 /** Says where a file cannot be read. It never quotes the line, which may have a password. */
-export class UnreadableFile extends Failure {
-  readonly place: FilePosition;
+export class UnreadableFileFailure extends Failure {
+  readonly position: FilePosition;
 
   constructor(what: Text, span: SourceSpan, content: string, reason?: string) {
     const position = filePositionOf(span, content);
     super(what, { why: `line ${position.line}, column ${position.column}${reason ? `: ${reason}` : ''}` });
-    this.place = position;
+    this.position = position;
   }
 }
 
@@ -81,7 +81,7 @@ export class ProjectReadBudget {
   }
 
   throwUnreadable(what: Text, span: SourceSpan, reason?: string): never {
-    throw new UnreadableFile(what, span, this.read(span.file) ?? '', reason);
+    throw new UnreadableFileFailure(what, span, this.read(span.file) ?? '', reason);
   }
 }
 

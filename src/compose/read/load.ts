@@ -8,7 +8,7 @@ import {
   tracedTextToString,
 } from '../../core/startup/traced';
 import { readEnvFile } from './env-file';
-import { findMisindentedService, findTopLevelService, NAMED_SECTIONS } from './file-layout';
+import { COMPOSE_RESOURCE_SECTIONS, findMisindentedService, findTopLevelService } from './file-layout';
 import { hasUnknownPart, type VariableLookup } from './interpolate';
 import {
   describeFileTooLarge,
@@ -39,10 +39,10 @@ export class UnknownPathFailure extends Failure {}
 
 export class ProjectLoader {
   /** The top-level maps of the project's own and the included files, in the order in which they override each other. */
-  readonly roots: YamlMap[] = [];
+  readonly yamlRoots: YamlMap[] = [];
   readonly composeFiles = new Set<string>();
   readonly variableFiles = new Set<string>();
-  readonly budget: ProjectReadBudget;
+  readonly readBudget: ProjectReadBudget;
   /** By service: why a part of it was left out. */
   readonly failuresByService = new Map<string, Failure>();
   /** The variables and folder of the project's own files, as opposed to included ones. */
@@ -61,27 +61,27 @@ export class ProjectLoader {
     readonly machine: ComposeFileSystem,
   ) {
     const { name: project, folder, envFiles, shellFolder = folder } = labels;
-    this.budget = new ProjectReadBudget(machine.read);
+    this.readBudget = new ProjectReadBudget(machine.read);
     const lookUpInShell: VariableLookup = (name) => {
       // Our own `PWD` is wherever this program was started, not where Compose was run.
       if (name === 'PWD') return toUntracedText(shellFolder);
-      const value = Object.hasOwn(machine.variables, name) ? machine.variables[name] : undefined;
+      const value = Object.hasOwn(machine.shellVariables, name) ? machine.shellVariables[name] : undefined;
       return value === undefined
         ? undefined
-        : toUntracedText(value).map((char) => ({ ...char, unset: name }));
+        : toUntracedText(value).map((char) => ({ ...char, unsetVariableName: name }));
     };
     const scope = this.#createScope(folder, envFiles, lookUpInShell);
-    this.projectNameFromVariable = tracedTextToString(scope.variables('COMPOSE_PROJECT_NAME') ?? []);
+    this.projectNameFromVariable = tracedTextToString(scope.lookUpVariable('COMPOSE_PROJECT_NAME') ?? []);
     this.scope = {
       ...scope,
-      variables: (name) =>
-        name === 'COMPOSE_PROJECT_NAME' ? toUntracedText(project) : scope.variables(name),
+      lookUpVariable: (name) =>
+        name === 'COMPOSE_PROJECT_NAME' ? toUntracedText(project) : scope.lookUpVariable(name),
     };
   }
 
   /** The value of a variable in the project's own files. */
   readonly getVariable = (name: string): string | undefined => {
-    const chars = this.scope.variables(name);
+    const chars = this.scope.lookUpVariable(name);
     return chars && tracedTextToString(chars);
   };
 
@@ -91,20 +91,20 @@ export class ProjectLoader {
     for (const root of files.flatMap((file) => this.#readDocuments(file))) {
       const topLevelService = findTopLevelService(root);
       if (topLevelService)
-        this.budget.throwUnreadable(
+        this.readBudget.throwUnreadable(
           text('{0} is in the first Compose format, which Compose 2 and later reject', topLevelService.file),
           topLevelService,
           'put the services under “services:”',
         );
       const misindentedSpan = findMisindentedService(root);
       if (misindentedSpan)
-        this.budget.throwUnreadable(
+        this.readBudget.throwUnreadable(
           text('The services in {0} are not nested as Compose requires', misindentedSpan.file),
           misindentedSpan,
           'indent each name under “services:”, without a dash, and its settings under the name',
         );
       const document = this.#withIncludedFiles(rootComposeValue(root, scope), depth);
-      this.roots.push(root);
+      this.yamlRoots.push(root);
       const extendedDocument = mapServices(document, (_, name) =>
         this.readServicePart(name, () => this.#mergeWithExtendedService(name, document, 0)?.service),
       );
@@ -115,7 +115,7 @@ export class ProjectLoader {
         serviceInLongForm,
       );
       // Each document copies all that came before it.
-      if (this.roots.length > 1) this.budget.spend(countValues(merged), root.span);
+      if (this.yamlRoots.length > 1) this.readBudget.spend(countValues(merged), root.span);
     }
     return merged;
   }
@@ -125,7 +125,8 @@ export class ProjectLoader {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof Failure) || this.budget.isExhausted || !this.labels.isCheckout) throw error;
+      if (!(error instanceof Failure) || this.readBudget.isExhausted || !this.labels.isFreshCheckout)
+        throw error;
       if (!this.failuresByService.has(service)) this.failuresByService.set(service, error);
       return undefined;
     }
@@ -142,7 +143,11 @@ export class ProjectLoader {
     if (fileProblem === 'utf16')
       throw new Failure(text('{0} is saved as UTF-16, but Compose needs UTF-8', path));
     if (isOptional && !fileProblem && this.machine.read(path) === undefined) return;
-    const scope = { variables: outerVariables, budget: this.budget, isUnsetUnknown: this.labels.isCheckout };
+    const scope = {
+      lookUpVariable: outerVariables,
+      readBudget: this.readBudget,
+      isUnsetUnknown: this.labels.isFreshCheckout,
+    };
     readEnvFile({ path, content: this.#readContent(path), isRaw }, variables, scope);
   }
 
@@ -155,7 +160,7 @@ export class ProjectLoader {
     try {
       this.readVariables(file, variables, outerVariables);
     } catch (error) {
-      if (!(error instanceof Failure) || this.budget.isExhausted) throw error;
+      if (!(error instanceof Failure) || this.readBudget.isExhausted) throw error;
     }
   }
 
@@ -175,16 +180,16 @@ export class ProjectLoader {
       this.readVariables({ path, isOptional: path === '/dev/null' }, definedVariables, outerVariables);
     return {
       folder,
-      budget: this.budget,
-      isUnsetUnknown: this.labels.isCheckout,
-      variables: (name) => outerVariables(name) ?? definedVariables.get(name),
+      readBudget: this.readBudget,
+      isUnsetUnknown: this.labels.isFreshCheckout,
+      lookUpVariable: (name) => outerVariables(name) ?? definedVariables.get(name),
     };
   }
 
   #readContent(file: string): string {
     const content = this.machine.read(file);
     if (content !== undefined) return content;
-    if (this.labels.isCheckout && hasUnknownPart(file))
+    if (this.labels.isFreshCheckout && hasUnknownPart(file))
       throw new UnknownPathFailure(text('The path of a file depends on a variable that is not set'));
     const isTooLarge = this.machine.fileProblemOf?.(file) === 'tooLarge';
     throw new Failure(
@@ -195,29 +200,29 @@ export class ProjectLoader {
   #readDocuments(file: string): readonly YamlMap[] {
     const content = this.#readContent(file);
     const roots = readYaml(file, content);
-    const size = roots.reduce((sum, root) => sum + root.size, FILE_OVERHEAD_CHARS);
-    this.budget.spend(size, { file, start: 0, end: 0 });
+    const size = roots.reduce((sum, root) => sum + root.expandedCharCount, FILE_OVERHEAD_CHARS);
+    this.readBudget.spend(size, { file, start: 0, end: 0 });
     this.composeFiles.add(file);
     return roots;
   }
 
   #checkDepth(depth: number, span: SourceSpan): void {
-    if (depth >= MAX_NESTING_DEPTH) this.budget.throwUnreadable(describeNestingTooDeep(span.file), span);
+    if (depth >= MAX_NESTING_DEPTH) this.readBudget.throwUnreadable(describeNestingTooDeep(span.file), span);
   }
 
   /** A document with what it includes. Its own definitions override those. */
   #withIncludedFiles(document: ComposeValue, depth: number): ComposeValue {
     const includes = listItemsOf(composeFieldAt(document, 'include'));
     if (includes.length === 0) return document;
-    const { folder, variables } = document.scope;
+    const { folder, lookUpVariable: variables } = document.scope;
     const resolvePaths = (value: ComposeValue | undefined) =>
       interpolatedStringsOf(value).map((path) => this.machine.resolve(folder, path));
     const sections = new Map(
-      NAMED_SECTIONS.map((section) => [section, mapFieldsOf(composeFieldAt(document, section))]),
+      COMPOSE_RESOURCE_SECTIONS.map((section) => [section, mapFieldsOf(composeFieldAt(document, section))]),
     );
     const fields = mapFieldsOf(document);
     for (const include of includes) {
-      this.#checkDepth(depth, include.whole);
+      this.#checkDepth(depth, include.fullSpan);
       const files = resolvePaths(composeFieldAt(include, 'path') ?? include);
       const [includeFolder = this.machine.resolve(files[0] ?? folder, '..')] = resolvePaths(
         composeFieldAt(include, 'project_directory'),
@@ -255,24 +260,27 @@ export class ProjectLoader {
     if (!service || valueKindOf(service) !== 'map') return undefined;
     const extendsField = composeFieldAt(service, 'extends');
     const baseName = stringFieldAt(extendsField, 'service') ?? interpolatedStringOf(extendsField);
-    if (!extendsField || baseName === undefined) return { service, size: service.node.size };
-    this.#checkDepth(depth, extendsField.whole);
+    if (!extendsField || baseName === undefined) return { service, size: service.node.expandedCharCount };
+    this.#checkDepth(depth, extendsField.fullSpan);
     const path = stringFieldAt(extendsField, 'file');
     const baseDocument = path
       ? this.#loadExtendedFile(this.machine.resolve(service.scope.folder, path), service.scope)
       : document;
     const base = baseDocument && this.#mergeWithExtendedService(baseName, baseDocument, depth + 1);
     if (!base)
-      return this.budget.throwUnreadable(
+      return this.readBudget.throwUnreadable(
         text('{0} extends a service that is not defined', name),
-        extendsField.whole,
+        extendsField.fullSpan,
       );
-    this.budget.spend(base.size, extendsField.whole);
+    this.readBudget.spend(base.size, extendsField.fullSpan);
     const fields = mapFieldsOf(
       mergeComposeValues(withoutResetFields(base.service, service.node), service, ['services', name]),
     );
     fields.delete('extends');
-    const extendedService = { service: withMapFields(service, fields), size: base.size + service.node.size };
+    const extendedService = {
+      service: withMapFields(service, fields),
+      size: base.size + service.node.expandedCharCount,
+    };
     cache.set(name, extendedService);
     return extendedService;
   }
@@ -283,7 +291,7 @@ export class ProjectLoader {
     for (const root of this.#readDocuments(file)) {
       const document = rootComposeValue(root, fileScope);
       merged = merged ? mergeComposeValues(withoutResetFields(merged, root), document, []) : document;
-      this.budget.spend(countValues(merged), root.span);
+      this.readBudget.spend(countValues(merged), root.span);
     }
     return merged && mapServices(merged, serviceInLongForm);
   }

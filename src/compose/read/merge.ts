@@ -142,7 +142,7 @@ export function mergeComposeValues(
 /** A value without what a later definition of it marks with `!reset` or `!override`. */
 export function withoutResetFields(base: ComposeValue, later: YamlNode | undefined): ComposeValue {
   if (later?.kind !== 'map' || valueKindOf(base) !== 'map') return base;
-  const fields = mapFieldsOf(later.merged.reduce(withoutResetFields, base));
+  const fields = mapFieldsOf(later.mergedMaps.reduce(withoutResetFields, base));
   for (const { key, value } of later.items) {
     const earlier = fields.get(key);
     if (value.tag === '!reset' || value.tag === '!override') fields.delete(key);

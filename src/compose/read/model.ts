@@ -20,7 +20,7 @@ export interface ComposeProjectLabels {
    * Set if the files are read as a new checkout, which lacks what its owner supplies later. Variables that are not set are
    * then unknown, and a service that cannot be read does not keep the others from being read.
    */
-  readonly isCheckout?: boolean | undefined;
+  readonly isFreshCheckout?: boolean | undefined;
 }
 
 export type PathKind = 'file' | 'absent' | 'emptyFolder' | 'folderOfOne' | 'folder';
@@ -34,7 +34,7 @@ export interface ComposeFileSystem {
   /** The offset of a file's first byte that is not UTF-8. Undefined if there is none, or if the file is in UTF-16. */
   readonly invalidUtf8At?: (file: string) => number | undefined;
   /** Undefined if that cannot be told. Docker leaves an empty folder where a mount has named a file that was not there. */
-  readonly kindOf?: (path: string) => PathKind | undefined;
+  readonly pathKindOf?: (path: string) => PathKind | undefined;
   /**
    * Whether the user of an image could write to the path. False if it does not exist, since Docker then creates it for
    * root.
@@ -42,12 +42,12 @@ export interface ComposeFileSystem {
   readonly isWritableByImageUser?: (path: string) => boolean;
   /** Undefined where files have no such permission, as on Windows. */
   readonly isExecutable?: (file: string) => boolean | undefined;
-  readonly namesIn?: (folder: string) => readonly string[];
+  readonly listFolder?: (folder: string) => readonly string[];
   readonly relative?: (folder: string, path: string) => string;
   /** The project's files that have a name, in whichever of its folders. */
   readonly filesNamed?: (name: string) => readonly string[];
   readonly resolve: (folder: string, path: string) => string;
-  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly shellVariables: Readonly<Record<string, string | undefined>>;
 }
 
 /** The machine, with the functions that it takes to show and to change the files of a project. */
@@ -110,13 +110,13 @@ export interface ServiceMount {
   readonly target: string;
   readonly isReadOnly: boolean;
   /** Set for a config or a secret that is written in the Compose file, or comes from a variable. */
-  readonly content?: TracedText | undefined;
+  readonly inlineContent?: TracedText | undefined;
   /** The name of that variable. */
-  readonly variable?: string | undefined;
+  readonly contentVariable?: string | undefined;
   /** Set if the mount comes from `secrets`. */
   readonly isSecret?: boolean;
   /** Where the source of a bind mount is written, and the folder from which that path starts. */
-  readonly written?: { readonly span: SourceSpan; readonly folder: string } | undefined;
+  readonly bindSourceOrigin?: { readonly span: SourceSpan; readonly folder: string } | undefined;
   readonly span: SourceSpan;
 }
 
@@ -161,7 +161,7 @@ export interface UnsetVariable {
 }
 
 export interface ComposeService {
-  readonly project: string;
+  readonly projectName: string;
   readonly name: string;
   /** Its definitions in the project's files. Later ones override earlier ones. */
   readonly definitions: readonly YamlMap[];
@@ -176,12 +176,14 @@ export interface ComposeService {
   readonly command: readonly TracedWord[] | undefined;
   readonly environment: ReadonlyMap<string, TracedText>;
   /** The part of the command that Compose drops: everything from the first shell operator on. */
-  readonly droppedCommand: { readonly key: 'entrypoint' | 'command'; readonly chars: TracedText } | undefined;
+  readonly droppedCommandPart:
+    | { readonly key: 'entrypoint' | 'command'; readonly chars: TracedText }
+    | undefined;
   readonly unsetVariables: readonly UnsetVariable[];
   /** The first of its env files that a checkout lacks. */
   readonly missingEnvFile: { readonly path: string; readonly span: SourceSpan } | undefined;
   /** Why a part of it could not be read in a checkout. That matters only if it belongs to a topology. */
-  readonly failure: Failure | undefined;
+  readonly readFailure: Failure | undefined;
   readonly workingDir: string | undefined;
   readonly mounts: readonly ServiceMount[];
   /** Its `network_mode`, such as `host`; empty if it has networks of its own. */

@@ -23,15 +23,15 @@ import {
 
 /** The parts of a project that the definition of a service refers to. */
 export interface ComposeProjectContext {
-  readonly project: string;
+  readonly projectName: string;
   /** The merged files. */
   readonly mergedDocument: ComposeValue | undefined;
-  readonly machine: ComposeFileSystem;
+  readonly fileSystem: ComposeFileSystem;
 }
 
 /** A network or a volume, as the engine knows it. */
 export function engineResourceOf(
-  { project, mergedDocument }: ComposeProjectContext,
+  { projectName: project, mergedDocument }: ComposeProjectContext,
   section: 'networks' | 'volumes',
   key: string,
 ): { name: string; isExternal: boolean } {
@@ -106,8 +106,8 @@ function volumeMount(value: ComposeValue, projectContext: ComposeProjectContext)
     return {
       ...commonFields,
       kind: 'bind',
-      source: projectContext.machine.resolve(folder, source),
-      written: span && { span, folder },
+      source: projectContext.fileSystem.resolve(folder, source),
+      bindSourceOrigin: span && { span, folder },
     };
   }
   if (type === 'volume')
@@ -122,7 +122,7 @@ function volumeMount(value: ComposeValue, projectContext: ComposeProjectContext)
 function configOrSecretMount(
   section: 'configs' | 'secrets',
   value: ComposeValue,
-  { mergedDocument, machine }: ComposeProjectContext,
+  { mergedDocument, fileSystem: machine }: ComposeProjectContext,
 ): ServiceMount {
   const key = stringFieldAt(value, 'source') ?? interpolatedStringOf(value) ?? '';
   const target = stringFieldAt(value, 'target') ?? key;
@@ -130,16 +130,16 @@ function configOrSecretMount(
   const file = composeFieldAt(definition, 'file');
   const variable = composeFieldAt(definition, 'environment');
   const content = variable
-    ? variable.scope.variables(interpolatedStringOf(variable) ?? '')
+    ? variable.scope.lookUpVariable(interpolatedStringOf(variable) ?? '')
     : interpolatedCharsOf(composeFieldAt(definition, 'content'));
-  value.scope.budget.spend(content?.length ?? 0, value.whole);
+  value.scope.readBudget.spend(content?.length ?? 0, value.fullSpan);
   return {
     kind: file ? 'bind' : 'fresh',
     source: file ? machine.resolve(file.scope.folder, interpolatedStringOf(file) ?? '') : '',
     target: target.startsWith('/') ? target : `${section === 'secrets' ? '/run/secrets' : ''}/${target}`,
     isReadOnly: file !== undefined,
-    content,
-    variable: interpolatedStringOf(variable),
+    inlineContent: content,
+    contentVariable: interpolatedStringOf(variable),
     isSecret: section === 'secrets',
     span: value.node.span,
     ...(hasUnknownPart(interpolatedStringOf(file)) && unknownSource(value)),

@@ -1,7 +1,7 @@
 /** A Compose project as its files define it (compose-spec, "Services" and "Merge and override"). */
 
 import { tracedTextToString } from '../../core/startup/traced';
-import { NAMED_SECTIONS } from './file-layout';
+import { COMPOSE_RESOURCE_SECTIONS } from './file-layout';
 import { describeTooManyServices, MAX_SERVICES } from './limits';
 import { ProjectLoader } from './load';
 import type { ComposeFileSystem, ComposeNetwork, ComposeProject, ComposeProjectLabels } from './model';
@@ -23,14 +23,18 @@ import { yamlEntriesOf, yamlNodeAt } from './yaml-tree';
 export function readComposeProject(labels: ComposeProjectLabels, machine: ComposeFileSystem): ComposeProject {
   const loader = new ProjectLoader(labels, machine);
   const model = loader.load();
-  const projectContext: ComposeProjectContext = { project: labels.name, mergedDocument: model, machine };
+  const projectContext: ComposeProjectContext = {
+    projectName: labels.name,
+    mergedDocument: model,
+    fileSystem: machine,
+  };
   const { getVariable } = loader;
   const mergedServices = [...mapFieldsOf(composeFieldAt(model, 'services'))].filter(
     ([, value]) => valueKindOf(value) === 'map',
   );
-  const firstExcessSpan = labels.isCheckout ? mergedServices[MAX_SERVICES]?.[1].whole : undefined;
+  const firstExcessSpan = labels.isFreshCheckout ? mergedServices[MAX_SERVICES]?.[1].fullSpan : undefined;
   if (firstExcessSpan)
-    loader.budget.throwUnreadable(
+    loader.readBudget.throwUnreadable(
       describeTooManyServices(firstExcessSpan.file),
       firstExcessSpan,
       `it has ${mergedServices.length}, which would take too long to check; split it into smaller projects`,
@@ -43,7 +47,7 @@ export function readComposeProject(labels: ComposeProjectLabels, machine: Compos
     labels.chosenProfiles ?? defaultProfiles,
     new Set(labels.servicesWithContainers),
   );
-  const serviceEntries = loader.roots.flatMap((root) => yamlEntriesOf(yamlNodeAt(root, 'services')));
+  const serviceEntries = loader.yamlRoots.flatMap((root) => yamlEntriesOf(yamlNodeAt(root, 'services')));
   const entries = Map.groupBy(serviceEntries, ({ key }) => key);
   const servicesWithOwnMounts = mergedServices.flatMap(([name, value]) => {
     const [first, ...later] = entries.get(name) ?? [];
@@ -56,7 +60,7 @@ export function readComposeProject(labels: ComposeProjectLabels, machine: Compos
         )
       : [];
   });
-  const projectServices = withInheritedMounts(servicesWithOwnMounts, loader.budget);
+  const projectServices = withInheritedMounts(servicesWithOwnMounts, loader.readBudget);
   const labelFiles = mergedServices
     .flatMap(([, value]) => listItemsOf(composeFieldAt(value, 'label_file')))
     .flatMap((item) => interpolatedStringsOf(item).map((path) => machine.resolve(item.scope.folder, path)));
@@ -64,7 +68,7 @@ export function readComposeProject(labels: ComposeProjectLabels, machine: Compos
   return {
     ...labels,
     declaredName: loader.projectNameFromVariable || stringFieldAt(model, 'name') || undefined,
-    yamlRoots: loader.roots,
+    yamlRoots: loader.yamlRoots,
     services: projectServices.filter((service) => isEnabledByProfiles(service.profiles, profiles)),
     inactiveServices: projectServices.filter((service) => !isEnabledByProfiles(service.profiles, profiles)),
     profiles: [...profiles],
@@ -129,11 +133,12 @@ function networkOf(key: string, projectContext: ComposeProjectContext): ComposeN
 function resolveTopLevelValues(model: ComposeValue | undefined): Map<string, string> {
   const resolvedValues = new Map<string, string>();
   for (const [key, value] of mapFieldsOf(model)) {
-    if (!NAMED_SECTIONS.includes(key)) resolvedValues.set(key, JSON.stringify(resolveToPlainYaml(value)));
+    if (!COMPOSE_RESOURCE_SECTIONS.includes(key))
+      resolvedValues.set(key, JSON.stringify(resolveToPlainYaml(value)));
     else if (key !== 'services')
       for (const [name, entry] of mapFieldsOf(value)) {
-        const fromVariable = entry.scope.variables(stringFieldAt(entry, 'environment') ?? '') ?? [];
-        entry.scope.budget.spend(fromVariable.length, entry.whole);
+        const fromVariable = entry.scope.lookUpVariable(stringFieldAt(entry, 'environment') ?? '') ?? [];
+        entry.scope.readBudget.spend(fromVariable.length, entry.fullSpan);
         resolvedValues.set(
           `${key}.${name}`,
           JSON.stringify([resolveToPlainYaml(entry), tracedTextToString(fromVariable)]),

@@ -17,8 +17,8 @@ import type { ComposeFileSystem, ComposeService, ServiceMount } from './model';
 
 export type { TracedDirective };
 
-export interface ComposeServerStart extends Omit<KnownServerStart, 'file'> {
-  readonly file: ServiceConfigFile | undefined;
+export interface ComposeServerStartup extends Omit<KnownServerStart, 'configFile'> {
+  readonly configFile: ServiceConfigFile | undefined;
 }
 
 export interface ServiceConfigFile {
@@ -29,12 +29,12 @@ export interface ServiceConfigFile {
   readonly keepsSavedState: boolean;
 }
 
-export type ServiceStart = ComposeServerStart | NonServerOrUnknownStart;
+export type ServiceStartup = ComposeServerStartup | NonServerOrUnknownStart;
 
 /** The facts that the engine has about a service. */
 export interface ServiceEngineFacts {
   /** Undefined if no container has its image, and the table of images does not know its name. */
-  readonly image: ImageDefaults | undefined;
+  readonly imageDefaults: ImageDefaults | undefined;
   readonly containerId: string | undefined;
   /** The volumes that are known to be new. */
   readonly emptyVolumes?: readonly string[] | undefined;
@@ -42,11 +42,11 @@ export interface ServiceEngineFacts {
   readonly masterName?: string | undefined;
 }
 
-export function readComposeServiceStart(
+export function readComposeServiceStartup(
   service: ComposeService,
-  { image, containerId, emptyVolumes, masterName }: ServiceEngineFacts,
+  { imageDefaults: image, containerId, emptyVolumes, masterName }: ServiceEngineFacts,
   machine: ComposeFileSystem,
-): ServiceStart {
+): ServiceStartup {
   if (!image) return { kind: 'script', why: text('its image is not known'), span: service.span };
   const files = new ServiceContainerFiles(service, containerId, machine, emptyVolumes);
   const knownImage = findKnownImage(files.baseImage, image);
@@ -56,28 +56,32 @@ export function readComposeServiceStart(
       ...(service.command ?? (service.entrypoint ? [] : image.cmd.map(toUntracedWord))),
     ],
     environment: new Map([...image.env.map(parseEnvAssignment), ...service.environment]),
-    folder: service.workingDir ?? (image.workingDir || '/'),
+    workingDir: service.workingDir ?? (image.workingDir || '/'),
     image: knownImage,
-    isRestart: false,
+    hasRunBefore: false,
     masterName,
     // The scripts inside other images, such as a database's, are not worth fetching.
-    file: (path) => (knownImage || path.endsWith('.conf') ? files.file(path) : files.localFileStateAt(path)),
+    fileStateAt: (path) =>
+      knownImage || path.endsWith('.conf') ? files.fileStateAt(path) : files.localFileStateAt(path),
     entryKindAt: (path) => files.localFileStateAt(path).kind,
     mountAt: (path) => serviceMountAt(service, path),
-    isReplaced: files.isReplaced,
+    isImageFileReplaced: files.isBaseImageFileReplaced,
   });
   if (start.kind !== 'server') return start;
-  if (!start.file) return { ...start, file: undefined };
-  const { path, isWrittenByScript } = start.file;
+  if (!start.configFile) return { ...start, configFile: undefined };
+  const { path, isWrittenByScript } = start.configFile;
   const fileMount = isWrittenByScript ? undefined : serviceMountAt(service, path);
-  const mount = fileMount?.kind === 'fresh' && !fileMount.content ? undefined : fileMount;
+  const mount = fileMount?.kind === 'fresh' && !fileMount.inlineContent ? undefined : fileMount;
   const isSaved = mount !== undefined && mount.target !== path && isPathPersistent(service, path);
   // An image's own script decides what becomes of the file, so no patch may copy it elsewhere.
-  return { ...start, file: { path, mount: start.command ? mount : undefined, keepsSavedState: isSaved } };
+  return {
+    ...start,
+    configFile: { path, mount: start.command ? mount : undefined, keepsSavedState: isSaved },
+  };
 }
 
 /** The directives that begin with these words, such as `sentinel monitor main`, under any spelling. */
-export function directivesNamed({ directives }: ComposeServerStart, name: string): TracedDirective[] {
+export function directivesNamed({ directives }: ComposeServerStartup, name: string): TracedDirective[] {
   const nameWords = name.split(' ');
   const wordMatches = (a: string, b = '', i = 0) =>
     i === 0 || (i === 1 && nameWords[0] === 'sentinel')
@@ -100,15 +104,15 @@ export interface EffectiveSetting extends TracedDirective {
 }
 
 /** The directive that counts; undefined if there is none, or if it unsets the setting. */
-export const effectiveSetting = (start: ComposeServerStart, name: string): EffectiveSetting | undefined =>
+export const effectiveSetting = (start: ComposeServerStartup, name: string): EffectiveSetting | undefined =>
   getOrCreate(settingCache(start), name, () => readSetting(start, name));
 
 /** Caches the settings of a start, because each check asks about every node. */
 const settingCache = memoizeByObject(
-  (_: ComposeServerStart) => new Map<string, EffectiveSetting | undefined>(),
+  (_: ComposeServerStartup) => new Map<string, EffectiveSetting | undefined>(),
 );
 
-function readSetting(start: ComposeServerStart, name: string): EffectiveSetting | undefined {
+function readSetting(start: ComposeServerStartup, name: string): EffectiveSetting | undefined {
   const directive = directivesNamed(start, name).at(-1);
   const values = directive?.words.slice(name.split(' ').length) ?? [];
   const text = values.map(({ value }) => value).join(' ');

@@ -8,7 +8,7 @@ import {
   toTracedWord,
   tracedTextToString,
 } from '../../core/startup/traced';
-import { unknownSingleValue } from '../../core/startup/unknown-text';
+import { unknownWordPlaceholder } from '../../core/startup/unknown-text';
 import { droppedCommandPartOf, splitComposeCommand } from './command-words';
 import { hasUnknownPart } from './interpolate';
 import { VALUE_OVERHEAD_CHARS } from './limits';
@@ -75,23 +75,23 @@ export function readComposeService(
     JSON.stringify([networks, networkSettings.map(([key, value]) => [key, resolveToPlainYaml(value)])]),
   );
   return {
-    project: projectContext.project,
+    projectName: projectContext.projectName,
     name,
     definitions: entries.flatMap(({ value }) => (value.kind === 'map' ? value : [])),
-    definitionSpans: entries.map(({ whole }) => whole),
-    span: { ...entries[0].whole, end: entries[0].whole.start + name.length },
+    definitionSpans: entries.map(({ fullSpan: whole }) => whole),
+    span: { ...entries[0].fullSpan, end: entries[0].fullSpan.start + name.length },
     image: stringFieldAt(merged, 'image') ?? '',
     imageChars: interpolatedCharsOf(composeFieldAt(merged, 'image')) ?? [],
     build: buildOf(merged, projectContext),
     entrypoint: wordsOf(composeFieldAt(merged, 'entrypoint')),
     command: wordsOf(composeFieldAt(merged, 'command')),
     environment,
-    droppedCommand: droppedCommandOf(merged),
-    unsetVariables: loader.labels.isCheckout
+    droppedCommandPart: droppedCommandOf(merged),
+    unsetVariables: loader.labels.isFreshCheckout
       ? unsetVariablesOf(merged, { environment, mounts, networks }, projectContext)
       : [],
     missingEnvFile,
-    failure: loader.failuresByService.get(name),
+    readFailure: loader.failuresByService.get(name),
     workingDir: stringFieldAt(merged, 'working_dir'),
     mounts,
     networkMode,
@@ -108,7 +108,10 @@ export function readComposeService(
   };
 }
 
-function buildOf(service: ComposeValue, { machine }: ComposeProjectContext): ComposeService['build'] {
+function buildOf(
+  service: ComposeValue,
+  { fileSystem: machine }: ComposeProjectContext,
+): ComposeService['build'] {
   const build = composeFieldAt(service, 'build');
   if (valueKindOf(build) === 'null') return undefined;
   const contextField = composeFieldAt(build, 'context');
@@ -127,7 +130,7 @@ function buildOf(service: ComposeValue, { machine }: ComposeProjectContext): Com
   };
 }
 
-function droppedCommandOf(service: ComposeValue): ComposeService['droppedCommand'] {
+function droppedCommandOf(service: ComposeValue): ComposeService['droppedCommandPart'] {
   const parts = (['entrypoint', 'command'] as const).map((key) => {
     const commandChars = interpolatedCharsOf(composeFieldAt(service, key)) ?? [];
     return {
@@ -154,7 +157,7 @@ function scaleOf(service: ComposeValue): number {
 function wordsOf(value: ComposeValue | undefined): TracedWord[] | undefined {
   if (valueKindOf(value) === 'list')
     return listItemsOf(value).map((item) => ({
-      ...toTracedWord(interpolatedCharsOf(item) ?? [], item.written),
+      ...toTracedWord(interpolatedCharsOf(item) ?? [], item.valueSpan),
       isYamlListItem: true,
     }));
   const chars = interpolatedCharsOf(value);
@@ -179,24 +182,24 @@ function environmentOf(
   loader: ProjectLoader,
 ): Pick<ComposeService, 'environment' | 'missingEnvFile'> {
   const { machine } = loader;
-  const { isCheckout } = loader.labels;
-  const { variables } = loader.scope;
+  const { isFreshCheckout: isCheckout } = loader.labels;
+  const { lookUpVariable: variables } = loader.scope;
   const inlineVariables = new Map<string, TracedText | undefined>();
   const environmentField = composeFieldAt(mergedValue, 'environment');
   for (const item of entriesOrItemsOf(environmentField)) {
     const [name, inlineValue] = nameAndValueOf(item);
     // In an included file, `- FOO` also sees the variables of the included project, but `FOO:` only those of the main one.
     const value =
-      inlineValue ?? (valueKindOf(environmentField) === 'list' ? item.scope.variables : variables)(name);
-    if (!inlineValue) loader.budget.spend(value?.length ?? 0, item.whole);
+      inlineValue ?? (valueKindOf(environmentField) === 'list' ? item.scope.lookUpVariable : variables)(name);
+    if (!inlineValue) loader.readBudget.spend(value?.length ?? 0, item.fullSpan);
     const unknownChars =
       isCheckout && !value
-        ? unknownSingleValue().map((one) => ({ ...one, unset: name, spans: [item.whole] }))
+        ? unknownWordPlaceholder().map((one) => ({ ...one, unsetVariableName: name, spans: [item.fullSpan] }))
         : undefined;
     inlineVariables.set(name, value ?? unknownChars);
   }
   const files = listItemsOf(composeFieldAt(mergedValue, 'env_file')).map((item) => ({
-    span: item.written,
+    span: item.valueSpan,
     path: machine.resolve(item.scope.folder, stringFieldAt(item, 'path') ?? interpolatedStringOf(item) ?? ''),
     isRaw: stringFieldAt(item, 'format') === 'raw',
     isOptional: composeBooleanOf(composeFieldAt(item, 'required')) === false,
@@ -260,12 +263,13 @@ function portsIn(item: ComposeValue): ServicePort[] {
     !(firstTarget > 0 && firstTarget <= lastTarget && lastTarget < 65_536)
   )
     return [];
-  item.scope.budget.spend((lastTarget - firstTarget) * VALUE_OVERHEAD_CHARS, item.whole);
+  item.scope.readBudget.spend((lastTarget - firstTarget) * VALUE_OVERHEAD_CHARS, item.fullSpan);
   // With "7000-7005:6379", the engine picks one host port of the range, so the published port is unknown.
-  const isFixed = firstPublished > 0 && lastPublished - firstPublished === lastTarget - firstTarget;
+  const isPublishedPortKnown =
+    firstPublished > 0 && lastPublished - firstPublished === lastTarget - firstTarget;
   return Array.from({ length: lastTarget - firstTarget + 1 }, (_, i) => ({
     hostIp: address === '0.0.0.0' ? '' : address,
-    published: isFixed ? firstPublished + i : undefined,
+    published: isPublishedPortKnown ? firstPublished + i : undefined,
     target: firstTarget + i,
     node: item.node,
   }));
@@ -277,7 +281,7 @@ function dependenciesOf(service: ComposeValue): Map<string, ServiceDependency> {
   for (const [name, value] of mapFieldsOf(composeFieldAt(service, 'depends_on')))
     dependencies.set(name, {
       condition: stringFieldAt(value, 'condition') ?? defaultCondition,
-      span: value.whole,
+      span: value.fullSpan,
       restartsWithDependency: composeBooleanOf(composeFieldAt(value, 'restart')) === true,
     });
   for (const key of ['links', 'network_mode', 'ipc', 'pid', 'uts', 'cgroup', 'volumes_from'])
@@ -288,7 +292,7 @@ function dependenciesOf(service: ComposeValue): Map<string, ServiceDependency> {
       if (name && !dependencies.has(name))
         dependencies.set(name, {
           condition: defaultCondition,
-          span: item.written,
+          span: item.valueSpan,
           restartsWithDependency: key !== 'volumes_from',
         });
     }
@@ -330,7 +334,7 @@ const unsetVariablesIn = (
   texts.flatMap((chars) => {
     const unknownChars = chars.filter(({ isUnknown }) => isUnknown);
     const containingValue = unknownChars.length > 0 ? tracedTextToString(chars) : '';
-    return unknownChars.flatMap(({ unset: name, spans }) => {
+    return unknownChars.flatMap(({ unsetVariableName: name, spans }) => {
       const span = spans.at(-1);
       return name && span ? { name, usedIn, isInEnvironment, containingValue, span } : [];
     });
@@ -369,7 +373,7 @@ function unsetVariablesOf(
     ),
     ...unsetVariablesIn('configs', [
       ...configAndSecretFiles.flatMap(interpolatedTextsIn),
-      ...mounts.map(({ content = [] }) => content),
+      ...mounts.map(({ inlineContent: content = [] }) => content),
     ]),
     ...[...environment].flatMap(([name, chars]) => unsetVariablesIn(name, [chars], true)),
   ];

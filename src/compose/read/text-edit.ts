@@ -4,17 +4,19 @@ import { distinctBy } from '../../core/model/util/collections';
 import type { SourceSpan, TracedWord } from '../../core/startup/traced';
 
 export interface TextEdit extends Pick<SourceSpan, 'file' | 'start' | 'end'> {
-  readonly text: string;
+  readonly newText: string;
 }
 
 export type ReadFile = (file: string) => string;
 
 /** Applies edits to one file's content. Edits at the same position keep their order. */
 export function applyTextEdits(content: string, edits: readonly TextEdit[]): string {
-  const distinctEdits = distinctBy(edits, (edit) => `${edit.start} ${edit.end} ${edit.text}`);
+  const distinctEdits = distinctBy(edits, (edit) => `${edit.start} ${edit.end} ${edit.newText}`);
   let result = '';
   let copiedUpTo = 0;
-  for (const { start, end, text } of distinctEdits.sort((a, b) => a.start - b.start || a.end - b.end)) {
+  for (const { start, end, newText: text } of distinctEdits.sort(
+    (a, b) => a.start - b.start || a.end - b.end,
+  )) {
     result += content.slice(copiedUpTo, Math.max(start, copiedUpTo)) + text;
     copiedUpTo = Math.max(end, copiedUpTo);
   }
@@ -50,7 +52,7 @@ const YAML_SPECIAL_PATTERN = /: | #|:$|^[-?!&*|>'"%@`#{[]|^(?:|y|n|yes|no|on|off
 /** Replaces text, and escapes or quotes the new text as the YAML value around it needs. */
 export function editsToReplaceText(span: SourceSpan, text: string, readFile: ReadFile): TextEdit[] {
   const { file, start, end, scalar } = span;
-  const edit = (replacement: string): TextEdit[] => [{ file, start, end, text: replacement }];
+  const edit = (replacement: string): TextEdit[] => [{ file, start, end, newText: replacement }];
   if (!scalar || scalar.style === 'block') return edit(text);
   if (scalar.style === 'double') return edit(text.replace(/["\\]/g, '\\$&'));
   if (scalar.style === 'single') return edit(text.replaceAll("'", "''"));
@@ -59,7 +61,7 @@ export function editsToReplaceText(span: SourceSpan, text: string, readFile: Rea
   const needsQuotes =
     YAML_SPECIAL_PATTERN.test(newScalar.replace(/^-+(?=\w)/, '')) ||
     (scalar.isInFlow && /[,[\]{}]/.test(text));
-  return needsQuotes ? [{ file, ...scalar, text: `'${newScalar.replaceAll("'", "''")}'` }] : edit(text);
+  return needsQuotes ? [{ file, ...scalar, newText: `'${newScalar.replaceAll("'", "''")}'` }] : edit(text);
 }
 
 /** Whether a span has its lines to itself. */
@@ -78,7 +80,7 @@ export function editToRemoveLines({ file, start, end }: SourceSpan, readFile: Re
     file,
     start: lineStartOffset(content, start),
     end: lineBreakIndex < 0 ? content.length : lineBreakIndex + 1,
-    text: '',
+    newText: '',
   };
 }
 
@@ -93,6 +95,6 @@ export function editToAddLinesAfter(
     file,
     start: offset,
     end: offset,
-    text: lines.map((line) => lineBreakOf(content) + line).join(''),
+    newText: lines.map((line) => lineBreakOf(content) + line).join(''),
   };
 }

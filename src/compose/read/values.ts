@@ -16,9 +16,9 @@ export interface ComposeValue {
   readonly node: YamlNode;
   readonly scope: ComposeFileScope;
   /** The span of the value, or of the alias that stands for it. */
-  readonly written: SourceSpan;
+  readonly valueSpan: SourceSpan;
   /** Where the value is, including its key. */
-  readonly whole: SourceSpan;
+  readonly fullSpan: SourceSpan;
   /** Set for an entry of a map, also once that has become an item of a list. */
   readonly key?: string | undefined;
   /** These take the place of the node's own content once it has been merged or converted. */
@@ -29,19 +29,19 @@ export interface ComposeValue {
 export const rootComposeValue = (node: YamlNode, scope: ComposeFileScope): ComposeValue => ({
   node,
   scope,
-  written: node.span,
-  whole: node.span,
+  valueSpan: node.span,
+  fullSpan: node.span,
 });
 
 const childValue = (
-  { value, written, whole }: YamlItem,
+  { value, valueSpan: written, fullSpan: whole }: YamlItem,
   scope: ComposeFileScope,
   key?: string,
 ): ComposeValue => ({
   node: value,
   scope,
-  written,
-  whole,
+  valueSpan: written,
+  fullSpan: whole,
   key,
 });
 
@@ -72,7 +72,7 @@ const entriesWithoutReset: (map: YamlMap) => ReadonlyMap<string, YamlEntry> = me
   (map: YamlMap) => {
     const directEntries = map.items.filter(({ key, value }) => key !== '<<' && value.tag !== '!reset');
     const allEntries = [
-      ...map.merged.flatMap((other) => [...entriesWithoutReset(other).values()]),
+      ...map.mergedMaps.flatMap((other) => [...entriesWithoutReset(other).values()]),
       ...directEntries,
     ];
     return new Map(allEntries.map((entry) => [entry.key, entry]));

@@ -17,7 +17,7 @@ const KEY_PATTERN = new RegExp(
 );
 const LEADING_BLANKS_PATTERN = new RegExp(`^${BLANK_CLASS}*`);
 const QUOTED_STRING = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'`;
-const CLOSED_TOKEN_PATTERN = new RegExp(`^(?:${QUOTED_STRING}|[|>][-+\\d]*|[&*][\\w-]+)`);
+const SELF_DELIMITED_TOKEN_PATTERN = new RegExp(`^(?:${QUOTED_STRING}|[|>][-+\\d]*|[&*][\\w-]+)`);
 const FLOW_TOKEN_PATTERN = new RegExp(`${QUOTED_STRING}|${BLANK_CLASS}#.*|([${INVISIBLE_CHARS}]+)`, 'g');
 
 /** In a list, any other word before a colon may be the beginning of a text. */
@@ -34,17 +34,17 @@ export function strayCharsInYamlLayout(content: string): StrayInvisibleChar[] {
   const strayChars: StrayInvisibleChar[] = [];
   const parents: { readonly column: number; readonly key: string }[] = [];
   /** Lines that are indented further than this continue a value. */
-  let valueColumn = Number.POSITIVE_INFINITY;
+  let scalarParentIndent = Number.POSITIVE_INFINITY;
   for (const { 0: line, index } of content.matchAll(/[^\r\n]+/g)) {
     let visibleEnd = index + line.length;
     while (visibleEnd > index && visibleTextOf(content.charAt(visibleEnd - 1)).trim() === '') visibleEnd--;
     const addStrayChars = (from: number, length: number): void => {
       for (const strayChar of strayCharsIn(line.slice(from, from + length), index + from))
-        strayChars.push(strayChar.start < visibleEnd ? strayChar : { ...strayChar, text: '' });
+        strayChars.push(strayChar.start < visibleEnd ? strayChar : { ...strayChar, newText: '' });
     };
     const indent = LEADING_BLANKS_PATTERN.exec(line)?.[0] ?? '';
-    if (line.search(/[^ ]|$/) > valueColumn) continue;
-    if (visibleTextOf(indent).length > valueColumn || /^(?:#|$)/.test(line.slice(indent.length))) {
+    if (line.search(/[^ ]|$/) > scalarParentIndent) continue;
+    if (visibleTextOf(indent).length > scalarParentIndent || /^(?:#|$)/.test(line.slice(indent.length))) {
       addStrayChars(0, indent.length);
       continue;
     }
@@ -62,7 +62,7 @@ export function strayCharsInYamlLayout(content: string): StrayInvisibleChar[] {
       line.search(/[^ ]/) > (parents.at(-1)?.column ?? -1) &&
       !/^["'[\]{}]/.test(line.slice(linePrefix.length))
     ) {
-      valueColumn = parents.at(-1)?.column ?? valueColumn;
+      scalarParentIndent = parents.at(-1)?.column ?? scalarParentIndent;
       continue;
     }
     // After a dash and a plain space, the value has begun.
@@ -79,7 +79,7 @@ export function strayCharsInYamlLayout(content: string): StrayInvisibleChar[] {
     const value = rest.slice(gapLength);
     const valueStart = line.length - value.length;
     if (/^(?:$|[#[{"'|>&*])/.test(value)) addStrayChars(valueStart - gapLength, gapLength);
-    const closedLength = CLOSED_TOKEN_PATTERN.exec(value)?.[0].length;
+    const closedLength = SELF_DELIMITED_TOKEN_PATTERN.exec(value)?.[0].length;
     if (closedLength)
       addStrayChars(
         valueStart + closedLength,
@@ -92,7 +92,7 @@ export function strayCharsInYamlLayout(content: string): StrayInvisibleChar[] {
         addStrayChars(valueStart + runIndex, run.length);
     }
     const opensCollection = /^(?:[&!]\S*\s*)*(?:#|$)/.test(visibleTextOf(value));
-    valueColumn = opensCollection ? Number.POSITIVE_INFINITY : column;
+    scalarParentIndent = opensCollection ? Number.POSITIVE_INFINITY : column;
   }
   // A file may begin with a byte order mark.
   return strayChars.filter(({ start }) => start > 0 || content[0] !== '\ufeff');
@@ -102,7 +102,9 @@ export function strayCharsInYamlLayout(content: string): StrayInvisibleChar[] {
 export function createFileOffsetMapper(
   strayChars: readonly StrayInvisibleChar[],
 ): (offset: number) => number {
-  const removedCharOffsets = strayChars.filter(({ text }) => text === '').map(({ start }, i) => start - i);
+  const removedCharOffsets = strayChars
+    .filter(({ newText: text }) => text === '')
+    .map(({ start }, i) => start - i);
   return (offset) => {
     let low = 0;
     for (let high = removedCharOffsets.length; low < high;) {

@@ -29,7 +29,7 @@ import {
   MAX_EXPANDED_CHARS,
   MAX_NESTING_DEPTH,
   memoizeByFileContent,
-  UnreadableFile,
+  UnreadableFileFailure,
   VALUE_OVERHEAD_CHARS,
 } from './limits';
 import { applyTextEdits, lineEndOffset, lineStartOffset } from './text-edit';
@@ -40,9 +40,9 @@ interface YamlNodeBase {
   readonly tag: string | undefined;
   readonly anchor: string | undefined;
   /** About how many characters it has, with its aliases written out. */
-  readonly size: number;
+  readonly expandedCharCount: number;
   /** How many levels of collections the node has, with its aliases written out. */
-  readonly height: number;
+  readonly nestingDepth: number;
 }
 
 export interface YamlScalar extends YamlNodeBase {
@@ -66,9 +66,9 @@ export interface YamlMap extends YamlNodeBase {
   /** The entries as they are written in the map, merge keys included. */
   readonly items: readonly YamlEntry[];
   /** The maps that it merges, with the one that wins last. */
-  readonly merged: readonly YamlMap[];
+  readonly mergedMaps: readonly YamlMap[];
   /** The entries by key, after merge keys have been followed. */
-  readonly entries: ReadonlyMap<string, YamlEntry>;
+  readonly resolvedEntries: ReadonlyMap<string, YamlEntry>;
 }
 
 export type YamlNode = YamlScalar | YamlList | YamlMap;
@@ -76,10 +76,10 @@ export type YamlNode = YamlScalar | YamlList | YamlMap;
 export interface YamlItem {
   readonly value: YamlNode;
   /** The span of the value, or of the alias that stands for it. */
-  readonly written: SourceSpan;
+  readonly valueSpan: SourceSpan;
   readonly isAlias: boolean;
   /** Where the item is, including its key. */
-  readonly whole: SourceSpan;
+  readonly fullSpan: SourceSpan;
 }
 
 export interface YamlEntry extends YamlItem {
@@ -138,7 +138,7 @@ class YamlReader {
         const start = this.#toFileOffset(error.pos[0]);
         const span = { file: this.file, start, end: start };
         if (error.code === 'RESOURCE_EXHAUSTION')
-          throw new UnreadableFile(describeNestingTooDeep(this.file), span, this.content);
+          throw new UnreadableFileFailure(describeNestingTooDeep(this.file), span, this.content);
         const line = this.content.slice(
           lineStartOffset(this.content, span.start),
           lineEndOffset(this.content, span.start),
@@ -169,7 +169,7 @@ class YamlReader {
       // Each open level takes memory until the document ends. The exact limit is checked on the tree.
       if (parser.stack.length > 2 * MAX_NESTING_DEPTH) {
         const start = this.#toFileOffset(parser.stack[MAX_NESTING_DEPTH + 1]?.offset ?? 0);
-        throw new UnreadableFile(
+        throw new UnreadableFileFailure(
           describeNestingTooDeep(this.file),
           { file: this.file, start, end: start },
           this.content,
@@ -193,14 +193,14 @@ class YamlReader {
     const node = isAlias(source)
       ? this.#anchors.get(source.source)
       : depth <= MAX_NESTING_DEPTH && this.#readValue(source, span, isInFlow, depth);
-    if (!node || depth + node.height > MAX_NESTING_DEPTH)
-      throw new UnreadableFile(describeNestingTooDeep(this.file), span, this.content);
+    if (!node || depth + node.nestingDepth > MAX_NESTING_DEPTH)
+      throw new UnreadableFileFailure(describeNestingTooDeep(this.file), span, this.content);
     if (anchor && !this.#anchors.get(anchor)) this.#anchors.set(anchor, node);
     return node;
   }
 
-  #invalidYamlError(span: SourceSpan, reason: string): UnreadableFile {
-    return new UnreadableFile(text('{0} is not valid YAML', this.file), span, this.content, reason);
+  #invalidYamlError(span: SourceSpan, reason: string): UnreadableFileFailure {
+    return new UnreadableFileFailure(text('{0} is not valid YAML', this.file), span, this.content, reason);
   }
 
   #readValue(node: Exclude<Node, Alias>, span: SourceSpan, isInFlow: boolean, depth: number): YamlNode {
@@ -211,19 +211,19 @@ class YamlReader {
     const itemOf = (source: Node): YamlItem => {
       const value = this.readNode(source, isFlow, depth + 1);
       const valueSpan = isAlias(source) ? this.#spanOf(source) : value.span;
-      size += value.size;
-      height = Math.max(height, value.height + 1);
+      size += value.expandedCharCount;
+      height = Math.max(height, value.nestingDepth + 1);
       if (size > MAX_EXPANDED_CHARS)
-        throw new UnreadableFile(describeExpansionLimit(this.file), valueSpan, this.content);
-      return { value, written: valueSpan, isAlias: isAlias(source), whole: valueSpan };
+        throw new UnreadableFileFailure(describeExpansionLimit(this.file), valueSpan, this.content);
+      return { value, valueSpan, isAlias: isAlias(source), fullSpan: valueSpan };
     };
     // The parser counts the comments that follow a block as part of it.
     const commonFields = (items: readonly YamlItem[]) => ({
-      span: node.flow ? span : { ...span, end: items.at(-1)?.whole.end ?? span.end },
+      span: node.flow ? span : { ...span, end: items.at(-1)?.fullSpan.end ?? span.end },
       tag: node.tag,
       anchor: node.anchor,
-      size,
-      height,
+      expandedCharCount: size,
+      nestingDepth: height,
       isFlow,
     });
     if (isSeq(node)) {
@@ -233,9 +233,9 @@ class YamlReader {
     }
     const items = node.items.map(({ key, value }): YamlEntry => {
       const name = isNode(key) ? itemOf(key) : this.#missingValue(span.start);
-      const item = isNode(value) ? itemOf(value) : this.#missingValue(name.written.end);
-      const entrySpan = { ...name.written, end: item.written.end };
-      return { ...item, key: name.value.kind === 'scalar' ? name.value.text : '', whole: entrySpan };
+      const item = isNode(value) ? itemOf(value) : this.#missingValue(name.valueSpan.end);
+      const entrySpan = { ...name.valueSpan, end: item.valueSpan.end };
+      return { ...item, key: name.value.kind === 'scalar' ? name.value.text : '', fullSpan: entrySpan };
     });
     const merged = mergedMapsIn(items);
     const allEntries = [...merged.flatMap(yamlEntriesOf), ...items.filter(({ key }) => key !== '<<')];
@@ -243,8 +243,8 @@ class YamlReader {
       ...commonFields(items),
       kind: 'map',
       items,
-      merged,
-      entries: new Map(allEntries.map((one) => [one.key, one])),
+      mergedMaps: merged,
+      resolvedEntries: new Map(allEntries.map((one) => [one.key, one])),
     };
   }
 
@@ -260,8 +260,8 @@ class YamlReader {
       span,
       tag: node.tag,
       anchor: node.anchor,
-      size: VALUE_OVERHEAD_CHARS + value.length,
-      height: 0,
+      expandedCharCount: VALUE_OVERHEAD_CHARS + value.length,
+      nestingDepth: 0,
       text: value,
       isPlain,
       isNull,
@@ -278,9 +278,9 @@ class YamlReader {
     const span = { file: this.file, start: offset, end: offset };
     return {
       value: this.#readScalar(new Scalar(null), span, false),
-      written: span,
+      valueSpan: span,
       isAlias: false,
-      whole: span,
+      fullSpan: span,
     };
   }
 
@@ -378,11 +378,11 @@ const mergedMapsIn = (items: readonly YamlEntry[]): YamlMap[] =>
 export const yamlNodeAt = (node: YamlNode | undefined, ...path: readonly string[]): YamlNode | undefined =>
   path.reduce((current, key) => {
     if (current?.kind === 'list') return current.items[Number(key)]?.value;
-    return current?.kind === 'map' ? current.entries.get(key)?.value : undefined;
+    return current?.kind === 'map' ? current.resolvedEntries.get(key)?.value : undefined;
   }, node);
 
 export const yamlEntriesOf = (node: YamlNode | undefined): YamlEntry[] =>
-  node?.kind === 'map' ? [...node.entries.values()] : [];
+  node?.kind === 'map' ? [...node.resolvedEntries.values()] : [];
 
 /** The items of a list, or a scalar that stands for a list of one. */
 export function yamlItemsOf(node: YamlNode | undefined): YamlNode[] {

@@ -12,12 +12,12 @@ import { activityEventText } from '../stored/event-texts';
 export type FailoverEventRole = { readonly shard: number } & (
   | { readonly role: 'cause' | 'suspicion' | 'recovery'; readonly node: string }
   /** The failover begins. `oldMaster`: the master being replaced. `isPlanned`: it works, and hands over on request. */
-  | { readonly role: 'begin'; readonly old: string | undefined; readonly isPlanned?: boolean }
+  | { readonly role: 'begin'; readonly oldMaster: string | undefined; readonly isPlanned?: boolean }
   | { readonly role: 'step' | 'end' | 'abort' }
   | {
       readonly role: 'promotion';
       readonly node: string;
-      readonly old: string | undefined;
+      readonly oldMaster: string | undefined;
       /** The old master still answered as master. */
       readonly isOldMasterStillMaster?: boolean;
       /** The node was not polled for a while, so only its log can tell when this happened. */
@@ -93,7 +93,7 @@ export interface ActivityEvent
    * Set for operations: while one runs, these actions on its nodes become its steps. Also set for what happens to a
    * machine, where `silence` stands for reports that its nodes do not respond.
    */
-  readonly stepActions?: readonly (ContainerAction | 'silence')[];
+  readonly actionsShownAsSteps?: readonly (ContainerAction | 'silence')[];
   /** Only needed if it does not follow from `stepActions`. With `slots`, slots that change owner become steps. */
   readonly topic?: ActivityTopic;
 }
@@ -110,7 +110,7 @@ export const subjectAndStateKeyOf = ({ subject, state }: ActivityEvent): string 
 export interface ReportedEvent {
   readonly id: string;
   readonly event: ActivityEvent;
-  readonly reporters: readonly string[];
+  readonly reporterNames: readonly string[];
   /** When it was last reported, ms since 1970. */
   readonly lastReportedAt: number;
 }
@@ -119,7 +119,7 @@ export function toReportedEvent(id: string, event: ActivityEvent): ReportedEvent
   return {
     id,
     event,
-    reporters: event.reportedBy === undefined ? [] : [event.reportedBy],
+    reporterNames: event.reportedBy === undefined ? [] : [event.reportedBy],
     lastReportedAt: event.at,
   };
 }
@@ -127,9 +127,9 @@ export function toReportedEvent(id: string, event: ActivityEvent): ReportedEvent
 /** Merges a repeated report, from another node or about more slots. */
 export function mergeRepeatedEvent(previous: ReportedEvent, event: ActivityEvent): ReportedEvent {
   const reporters =
-    event.reportedBy === undefined || previous.reporters.includes(event.reportedBy)
-      ? previous.reporters
-      : [...previous.reporters, event.reportedBy];
+    event.reportedBy === undefined || previous.reporterNames.includes(event.reportedBy)
+      ? previous.reporterNames
+      : [...previous.reporterNames, event.reportedBy];
   const { at, isTimeExact = false } = event;
   // The earliest report does not always arrive first.
   const isEarlier = at < previous.event.at;
@@ -146,23 +146,23 @@ export function mergeRepeatedEvent(previous: ReportedEvent, event: ActivityEvent
   return {
     ...previous,
     event: merged,
-    reporters,
+    reporterNames: reporters,
     lastReportedAt: Math.max(previous.lastReportedAt, event.at),
   };
 }
 
 /** Replaces an event with a more precise one. Keeps the original time if it started a failover or an operation. */
 export function replaceWithPreciseEvent(previous: ReportedEvent, event: ActivityEvent): ReportedEvent {
-  const { failoverRole, stepActions } = previous.event;
+  const { failoverRole, actionsShownAsSteps: stepActions } = previous.event;
   const at = failoverRole || stepActions ? previous.event.at : event.at;
   return {
     ...previous,
-    event: { ...event, at, ...(stepActions && { stepActions }) },
+    event: { ...event, at, ...(stepActions && { actionsShownAsSteps: stepActions }) },
     lastReportedAt: event.at,
   };
 }
 
-export function describeReportedEvent({ event, reporters }: ReportedEvent): Text {
+export function describeReportedEvent({ event, reporterNames: reporters }: ReportedEvent): Text {
   const what = event.movedSlots
     ? activityEventText('slotsMoved', event.what, countSlots(event.movedSlots), formatSlots(event.movedSlots))
     : event.what;

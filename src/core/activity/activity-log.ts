@@ -20,6 +20,7 @@ import { EventHistory } from './event-history';
 import {
   belongsToEventGroup,
   belongsToFailover,
+  canMergeWithReport,
   type EventGroup,
   eventGroupToActivityEntry,
   failoverAcceptsEvents,
@@ -28,7 +29,6 @@ import {
   isFailoverRequest,
   isNextOutage,
   isOperationGroup,
-  isSameReport,
   type TrackedFailover,
   withFailoverStep,
 } from './grouped-events';
@@ -54,7 +54,7 @@ const MAX_REPLACEABLE_AGE_MS = 60_000;
 /** How many recent entries are searched for related events. */
 const MAX_SEARCHED_ENTRIES = 100;
 
-interface LogItem {
+interface ActivityLogItem {
   entry: ActivityEntry;
   /** The events behind the entry. Empty for restored entries and for failovers, which keep their own. */
   group: EventGroup;
@@ -67,7 +67,7 @@ interface LogItem {
 
 /** The history of one topology. Holds data only: times are passed in. */
 export class ActivityLog {
-  readonly #items: LogItem[] = [];
+  readonly #items: ActivityLogItem[] = [];
   /** The last two failovers of each shard, as steps of one may arrive after the next has begun. */
   readonly #failovers = new Map<number, readonly TrackedFailover[]>();
   readonly #history = new EventHistory();
@@ -85,7 +85,7 @@ export class ActivityLog {
   }
 
   /** The newest entries, oldest first. */
-  latest(limit: number): readonly ActivityEntry[] {
+  latestEntries(limit: number): readonly ActivityEntry[] {
     return sortByTime(this.#items)
       .slice(-limit)
       .map((i) => i.entry);
@@ -94,8 +94,8 @@ export class ActivityLog {
   /** What changed after a given revision. */
   changesSince(revision: number): ActivityLogChange {
     return {
-      changed: sortByTime(this.#items.filter((i) => i.revision > revision)).map((i) => i.entry),
-      removed: this.#removedEntries.filter((r) => r.revision > revision).map((r) => r.id),
+      changedEntries: sortByTime(this.#items.filter((i) => i.revision > revision)).map((i) => i.entry),
+      removedIds: this.#removedEntries.filter((r) => r.revision > revision).map((r) => r.id),
     };
   }
 
@@ -159,8 +159,8 @@ export class ActivityLog {
   /** Whether the last failover away from a master began although nobody suspected it. */
   wasFailoverRequested(master: string): boolean {
     const beginEvent = this.#history
-      .since(0)
-      .findLast(({ failoverRole }) => failoverRole?.role === 'begin' && failoverRole.old === master);
+      .eventsSince(0)
+      .findLast(({ failoverRole }) => failoverRole?.role === 'begin' && failoverRole.oldMaster === master);
     return (
       beginEvent?.failoverRole !== undefined &&
       !this.#history.eventsLeadingTo(beginEvent.failoverRole.shard, master, beginEvent.at).some(isOutageEvent)
@@ -181,7 +181,7 @@ export class ActivityLog {
       const openedAt = lastTimeOf(openedBy);
       if (openedAt <= lastTimeOf(closedBy)) continue;
       // Its end may have been seen, and have gone with an entry that another window's has replaced.
-      const laterEvents = this.#history.since(openedAt);
+      const laterEvents = this.#history.eventsSince(openedAt);
       const closingEvent = laterEvents.find((one) => closedBy.includes(subjectAndStateKeyOf(one)));
       const event = closingEvent ?? {
         ...defaultClosingEvent,
@@ -197,9 +197,9 @@ export class ActivityLog {
     }
     for (const failover of [...this.#failovers.values()].flat()) {
       const isOurOperation = failover.steps.some(({ event: stepEvent }) => stepEvent.kind === 'operation');
-      if (failover.promoted || failover.aborted || isOurOperation) continue;
+      if (failover.promotion || failover.isAborted || isOurOperation) continue;
       this.#revision++;
-      this.#updateFailoverEntry({ ...failover, aborted: true });
+      this.#updateFailoverEntry({ ...failover, isAborted: true });
     }
   }
 
@@ -209,7 +209,7 @@ export class ActivityLog {
     const failovers = this.#failovers.get(failoverRole.shard) ?? [];
     const last = failovers.at(-1);
     if (last && isNextOutage(last, event)) {
-      this.#updateFailoverEntry({ ...last, aborted: last.aborted || !last.promoted, nextOutageAt: at });
+      this.#updateFailoverEntry({ ...last, isAborted: last.isAborted || !last.promotion, nextOutageAt: at });
       return false;
     }
     const openFailover = (
@@ -224,14 +224,14 @@ export class ActivityLog {
     if (failoverRole.role !== 'begin' && failoverRole.role !== 'promotion') return false;
     if (failoverRole.role === 'promotion' && failoverRole.isAfterPollGap && !event.isTimeExact) return false;
     const isInLastFailover = (candidate: ActivityEvent): boolean =>
-      last?.promoted !== undefined &&
+      last?.promotion !== undefined &&
       last.steps.some(
         ({ event: stepEvent, lastReportedAt }) =>
           stepEvent.subject === candidate.subject && candidate.at <= lastReportedAt,
       );
     const leadingEvents = isFailoverRequest(event)
       ? []
-      : this.#history.eventsLeadingTo(failoverRole.shard, failoverRole.old, at);
+      : this.#history.eventsLeadingTo(failoverRole.shard, failoverRole.oldMaster, at);
     const steps = [...leadingEvents.filter((one) => !isInLastFailover(one)), event];
     for (const { item, report } of this.#recentReports())
       if (steps.some(({ subject, at }) => subject === report.event.subject && at === report.event.at))
@@ -271,7 +271,7 @@ export class ActivityLog {
     this.#failovers.set(failover.shard, updated);
     const item = this.#items.findLast((i) => i.entry.id === failover.id);
     if (!item) return;
-    const events = failover.steps.map((step) => step.event).concat(failover.result ?? []);
+    const events = failover.steps.map((step) => step.event).concat(failover.resultEvent ?? []);
     Object.assign(item, { entry: failoverToActivityEntry(failover), events, revision: this.#revision });
     if (this.#isAlreadyShared(item, failover)) this.#remove(item);
   }
@@ -280,7 +280,7 @@ export class ActivityLog {
    * Another process may share a failover before this window has polled the nodes. Without an exact time, only the node's
    * latest failover counts, since it can be promoted again within seconds.
    */
-  #isAlreadyShared(item: LogItem, { promoted, steps }: TrackedFailover): boolean {
+  #isAlreadyShared(item: ActivityLogItem, { promotion: promoted, steps }: TrackedFailover): boolean {
     const promotion = steps.find(
       ({ event: stepEvent }) => stepEvent.failoverRole?.role === 'promotion',
     )?.event;
@@ -303,12 +303,12 @@ export class ActivityLog {
   /** The newest events with the items they belong to, oldest first. */
   #recentReports(
     itemCount = MAX_SEARCHED_ENTRIES,
-  ): { readonly item: LogItem; readonly report: ReportedEvent }[] {
+  ): { readonly item: ActivityLogItem; readonly report: ReportedEvent }[] {
     return this.#items.slice(-itemCount).flatMap((item) => item.group.map((one) => ({ item, report: one })));
   }
 
   /** Events that are steps of an operation, or of what happened to a machine, also stay there. */
-  #removeReport(item: LogItem, report: ReportedEvent): void {
+  #removeReport(item: ActivityLogItem, report: ReportedEvent): void {
     if (isOperationGroup(item.group)) return;
     const rest = item.group.filter((t) => t !== report);
     if (rest.length > 0) this.#replaceGroup(item, rest);
@@ -340,19 +340,19 @@ export class ActivityLog {
     else
       this.#addItem([
         newReport,
-        ...(event.stepActions?.includes('silence') ? this.#takeReportsCausedBy(newReport) : []),
+        ...(event.actionsShownAsSteps?.includes('silence') ? this.#takeReportsCausedBy(newReport) : []),
       ]);
   }
 
   /** What nodes report after another failure or failover is no consequence of an earlier start. */
   #isUnrelatedToEarlierStart([first]: EventGroup, { groupingAction, at }: ActivityEvent): boolean {
-    if (!first?.event.stepActions?.includes('start') || groupingAction !== 'settling') return false;
+    if (!first?.event.actionsShownAsSteps?.includes('start') || groupingAction !== 'settling') return false;
     const isOutageOrFailover = (event: ActivityEvent): boolean =>
       event.at <= at && ['cause', 'begin', 'promotion'].includes(event.failoverRole?.role ?? '');
     return (
       at <= first.event.at ||
       (first.event.state !== IN_PROGRESS_STATE &&
-        this.#history.since(first.lastReportedAt).some(isOutageOrFailover))
+        this.#history.eventsSince(first.lastReportedAt).some(isOutageOrFailover))
     );
   }
 
@@ -372,7 +372,7 @@ export class ActivityLog {
     return causedReports.map(({ report }) => report);
   }
 
-  #replaceGroup(item: LogItem, group: EventGroup): void {
+  #replaceGroup(item: ActivityLogItem, group: EventGroup): void {
     Object.assign(item, createItem(item.entry.id, group, this.#revision));
   }
 
@@ -391,7 +391,7 @@ export class ActivityLog {
     for (const item of this.#items.filter((one) => !retained.has(one))) this.#remove(item);
   }
 
-  #remove(item: LogItem): void {
+  #remove(item: ActivityLogItem): void {
     this.#items.splice(this.#items.indexOf(item), 1);
     this.#markRemoved(item.entry.id);
   }
@@ -419,7 +419,7 @@ export function applyActivityRetention<T extends { readonly entry: ActivityEntry
   return items.filter((item) => itemsExemptFromAge.has(item) || recent.has(item));
 }
 
-function createItem(id: string, group: EventGroup, revision: number): LogItem {
+function createItem(id: string, group: EventGroup, revision: number): ActivityLogItem {
   return {
     entry: eventGroupToActivityEntry(id, group),
     group,
@@ -428,7 +428,7 @@ function createItem(id: string, group: EventGroup, revision: number): LogItem {
   };
 }
 
-function toSharedEntry({ entry, events, revision }: LogItem): SharedActivityEntry {
+function toSharedEntry({ entry, events, revision }: ActivityLogItem): SharedActivityEntry {
   const observedEvents = events.filter(({ kind }) => kind !== 'operation');
   return {
     entry,
@@ -450,18 +450,18 @@ function mergeIfRepeated(
 ): ReportedEvent | undefined {
   const gapMs = event.at - previous.lastReportedAt;
   const isMorePrecise = event.replacesStates?.includes(previous.event.state);
-  if (isMorePrecise && (previous.event.stepActions || gapMs <= MAX_REPLACEABLE_AGE_MS))
+  if (isMorePrecise && (previous.event.actionsShownAsSteps || gapMs <= MAX_REPLACEABLE_AGE_MS))
     return replaceWithPreciseEvent(previous, event);
   // Two sentinels may monitor different nodes, and a replica may follow one new master after another.
   const { kind, what } = previous.event;
   if (kind === event.kind && ['role', 'sentinel'].includes(kind) && !deepEqual(what, event.what))
     return undefined;
-  return isSameReport(previous, event, history) && gapMs <= REPEAT_TOLERANCE_MS
+  return canMergeWithReport(previous, event, history) && gapMs <= REPEAT_TOLERANCE_MS
     ? mergeRepeatedEvent(previous, event)
     : undefined;
 }
 
-function sortByTime(items: readonly LogItem[]): LogItem[] {
+function sortByTime(items: readonly ActivityLogItem[]): ActivityLogItem[] {
   return [...items].sort((a, b) => activitySortTimeOf(a.entry) - activitySortTimeOf(b.entry));
 }
 

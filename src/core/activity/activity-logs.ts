@@ -51,7 +51,7 @@ type OperationEvent = Partial<Pick<ActivityEvent, 'at'>> &
  * An operation that takes some time, and its effects on its nodes' containers. The engine's events for those become
  * steps of the operation.
  */
-export type OperationStart = Required<Pick<ActivityEvent, 'what' | 'nodes' | 'stepActions'>> &
+export type OperationStart = Required<Pick<ActivityEvent, 'what' | 'nodes' | 'actionsShownAsSteps'>> &
   Pick<ActivityEvent, 'topic'>;
 
 /** How long a server may take to exit after a signal. */
@@ -136,12 +136,12 @@ export class ActivityLogs {
   }
 
   /** The latest entries, in chronological order. */
-  latest(topologyId: string, limit: number): readonly ActivityEntry[] {
-    return this.#logs.get(topologyId)?.latest(limit) ?? [];
+  latestEntries(topologyId: string, limit: number): readonly ActivityEntry[] {
+    return this.#logs.get(topologyId)?.latestEntries(limit) ?? [];
   }
 
   changesSince(topologyId: string, revision: number): ActivityLogChange {
-    return this.#logs.get(topologyId)?.changesSince(revision) ?? { changed: [], removed: [] };
+    return this.#logs.get(topologyId)?.changesSince(revision) ?? { changedEntries: [], removedIds: [] };
   }
 
   get topologyIds(): readonly string[] {
@@ -187,7 +187,7 @@ export class ActivityLogs {
    */
   async findLosses(topologyId: string): Promise<ActivityEntry[]> {
     await (await this.#lossRecorderOf(topologyId)).searchForLosses();
-    return this.latest(topologyId, MAX_ACTIVITY_ENTRIES).filter(
+    return this.latestEntries(topologyId, MAX_ACTIVITY_ENTRIES).filter(
       ({ loss, lostData }) => loss && !(lostData && isZeroLoss(lostData)),
     );
   }
@@ -206,8 +206,8 @@ export class ActivityLogs {
   /** Resolves when all that has been observed is in the activity logs. */
   async whenIdle(): Promise<void> {
     await Promise.all([
-      this.#timestamper.idle(),
-      ...this.#lossRecorders.values().map(async (recorder) => (await recorder).idle),
+      this.#timestamper.whenIdle(),
+      ...this.#lossRecorders.values().map(async (recorder) => (await recorder).whenIdle),
     ]);
   }
 
@@ -237,7 +237,7 @@ export class ActivityLogs {
 
   #onStoreChange(change: StoreChange): void {
     if (change.kind === 'engine') {
-      if (this.source.store.engine.kind === 'connecting') this.#clocks.clear();
+      if (this.source.store.engineStatus.kind === 'connecting') this.#clocks.clear();
       return;
     }
     if (change.kind === 'list') this.#onTopologiesListed();
@@ -254,7 +254,7 @@ export class ActivityLogs {
       const detector = getOrCreate(this.#changeDetectors, topology.id, () => new NodeChangeDetector());
       const events = topology.nodes
         .filter(({ id }) => change.kind === 'list' || change.nodes.includes(id))
-        .flatMap((node) => detector.onAnswer(topology, node, this.#answeredAt(node), isDown));
+        .flatMap((node) => detector.onPollResult(topology, node, this.#answeredAt(node), isDown));
       this.#addAfterTimestamping(topology.id, events);
       if (change.kind === 'list') continue;
       this.#closeIncidentsIfQuiet(topology);
@@ -281,11 +281,11 @@ export class ActivityLogs {
   }
 
   /** When a node gave its answer, which on a busy machine is long before we have read it. ms since 1970 */
-  #answeredAt({ answer, container }: NodeSnapshot): number {
-    if (!container || !('server' in answer) || !answer.server.time) return this.source.now();
+  #answeredAt({ pollResult, container }: NodeSnapshot): number {
+    if (!container || !('server' in pollResult) || !pollResult.server.serverTimeMs) return this.source.now();
     const clock = getOrCreate(this.#clocks, container.machine ?? '', () => new ServerClock());
-    clock.calibrate(answer.server.time, answer.at - answer.tookMs, answer.at);
-    return clock.toLocalTime(answer.server.time);
+    clock.calibrate(pollResult.server.serverTimeMs, pollResult.at - pollResult.tookMs, pollResult.at);
+    return clock.toLocalTime(pollResult.server.serverTimeMs);
   }
 
   async #readLog(nodeId: string): Promise<ServerLogEntry[] | undefined> {
@@ -373,7 +373,7 @@ export class ActivityLogs {
     }
     for (const id of this.#lossRecorders.keys()) if (!store.get(id)) this.#lossRecorders.delete(id);
     for (const [id, activity] of this.#logs) {
-      const [newest] = activity.latest(1);
+      const [newest] = activity.latestEntries(1);
       if (!store.get(id) && (!newest || now() - newest.at > MAX_ACTIVITY_ENTRY_AGE_MS)) this.#forget(id);
     }
   }

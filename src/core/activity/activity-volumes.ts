@@ -27,7 +27,7 @@ const MAX_DISMISSAL_AGE_MS = 90 * MAX_ACTIVITY_ENTRY_AGE_MS;
 const isDismissedLoss = ({ entry }: SharedActivityEntry): boolean => entry.loss === 'seen';
 
 interface ActivityVolume {
-  readonly topology: string;
+  readonly topologyId: string;
   /** Undefined if they cannot be read, for example because a newer version wrote them. */
   readonly entries: readonly SharedActivityEntry[] | undefined;
 }
@@ -122,7 +122,7 @@ export class ActivityVolumeStore {
 
   async #readAndWrite(): Promise<void> {
     // What cannot be written now remains to be written.
-    if (this.monitor.store.engine.kind !== 'ready') return;
+    if (this.monitor.store.engineStatus.kind !== 'ready') return;
     const engine = await this.monitor.connect();
     await this.#read(engine);
     if (!this.#hasChanges) return;
@@ -139,7 +139,7 @@ export class ActivityVolumeStore {
   async #read(engine: Engine): Promise<void> {
     const rows = await listActivityVolumes(engine);
     const parseVolume = (labels: Readonly<Record<string, string>>): ActivityVolume => ({
-      topology: labels[LABEL.activity] ?? '',
+      topologyId: labels[LABEL.activity] ?? '',
       entries: unpackRecordsFromLabel(labels[LABEL.activityEntries] ?? '', isSharedActivityEntry),
     });
     this.#volumes = new Map(
@@ -147,7 +147,7 @@ export class ActivityVolumeStore {
     );
     this.#checkedTopologies = new Set(this.monitor.store.topologies.map(({ id }) => id));
     for (const name of this.#mergedVolumes) if (!this.#volumes.has(name)) this.#mergedVolumes.delete(name);
-    for (const [name, { topology, entries = [] }] of this.#volumes) {
+    for (const [name, { topologyId: topology, entries = [] }] of this.#volumes) {
       if (!this.#checkedTopologies.has(topology)) await this.#removeIfExpired(engine, name, entries);
       else if (!this.#mergedVolumes.has(name)) {
         this.#mergedVolumes.add(name);
@@ -166,7 +166,8 @@ export class ActivityVolumeStore {
     const { store, now } = this.monitor;
     // A process that does not discover topologies does not know those whose dismissals are kept here.
     const maxAgeMs = entries.every(isDismissedLoss) ? MAX_DISMISSAL_AGE_MS : MAX_ACTIVITY_ENTRY_AGE_MS;
-    if (store.listed && entries.length > 0 && now() - newest > maxAgeMs) await removeVolume(engine, name);
+    if (store.hasBeenListed && entries.length > 0 && now() - newest > maxAgeMs)
+      await removeVolume(engine, name);
   }
 
   async #write(
@@ -174,7 +175,7 @@ export class ActivityVolumeStore {
     topology: string,
     localEntries: readonly SharedActivityEntry[],
   ): Promise<void> {
-    const oldVolumes = [...this.#volumes].flatMap(([name, { topology: id, entries }]) =>
+    const oldVolumes = [...this.#volumes].flatMap(([name, { topologyId: id, entries }]) =>
       id === topology && entries ? [{ name, entries }] : [],
     );
     const storedEntries = oldVolumes.reduce<SharedActivityEntry[]>(
@@ -192,7 +193,7 @@ export class ActivityVolumeStore {
     const labels = { [LABEL.activity]: topology, [LABEL.activityEntries]: packEntries(entries) };
     await createVolume(engine, { name, labels });
     this.#mergedVolumes.add(name);
-    this.#volumes = new Map(this.#volumes).set(name, { topology, entries });
+    this.#volumes = new Map(this.#volumes).set(name, { topologyId: topology, entries });
     for (const oldVolume of oldVolumes) await removeVolume(engine, oldVolume.name);
     if (await this.#isTopologyRemoved(engine, topology)) await removeVolume(engine, name);
   }
@@ -205,7 +206,7 @@ export class ActivityVolumeStore {
     const containers = await listTopologyContainers(engine);
     if (containers.some(({ rawLabels }) => rawLabels[LABEL.topology] === topology)) return false;
     // After a prune, a topology consists of its volumes alone.
-    await this.monitor.relist();
+    await this.monitor.relistTopologies();
     return !this.monitor.store.get(topology);
   }
 }

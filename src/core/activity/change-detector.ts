@@ -1,14 +1,14 @@
-import { isNodeSlow } from '../model/answers/slow-nodes';
 import { describeRoles } from '../model/describe-roles';
-import { awaitsManualWiring } from '../model/manual-mode';
+import { awaitsManualSetup } from '../model/manual-mode';
+import { isNodeSlow } from '../model/poll-results/slow-nodes';
 import { mergeSlotRanges, type SlotRange, subtractSlots } from '../model/slot-ranges';
-import type { NodeSnapshot, TopologySnapshot, UnreachableAnswer } from '../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot, UnreachablePollResult } from '../model/snapshot';
 import { activityEventText } from '../stored/event-texts';
 import type { ActivityEvent } from './activity-event';
-import { electionEvents, masterVacancyEvents } from './cluster-elections';
+import { electionEvents, unreplacedMasterEvents } from './cluster-elections';
 import {
   clusterViewEvents,
-  nodeStateAfterAnswer,
+  nodeStateAfterPoll,
   reachabilityEvent,
   replicationEvents,
   shardIndexOf,
@@ -32,8 +32,8 @@ export class NodeChangeDetector {
   /** Whether each machine of a Swarm was away when it was last listed. */
   readonly #isUnresponsiveByMachine = new Map<string, boolean>();
 
-  /** @param ignoreAnswersUntil answers that were asked for until then are ignored, ms since 1970 */
-  constructor(private readonly ignoreAnswersUntil = Number.NEGATIVE_INFINITY) {}
+  /** @param ignorePollResultsUntil answers that were asked for until then are ignored, ms since 1970 */
+  constructor(private readonly ignorePollResultsUntil = Number.NEGATIVE_INFINITY) {}
 
   /** The role in a node's last answer. */
   roleOf(nodeId: string): TrackedNodeState['role'] {
@@ -44,18 +44,18 @@ export class NodeChangeDetector {
    * Compares a node's answer with its previous one.
    * @param isDown whether another source already reported that a node cannot answer
    */
-  onAnswer(
+  onPollResult(
     snapshot: TopologySnapshot,
     node: NodeSnapshot,
     at: number,
-    isDown: NodeObservation['isDown'],
+    isDown: NodeObservation['isReportedDown'],
   ): ActivityEvent[] {
     const observation = {
       node,
       snapshot,
-      before: this.#nodes.get(node.id) ?? INITIAL_NODE_STATE,
+      previousState: this.#nodes.get(node.id) ?? INITIAL_NODE_STATE,
       at,
-      isDown,
+      isReportedDown: isDown,
     };
     return [...this.#detectMachineChange(observation), ...this.#detectNodeChanges(observation)];
   }
@@ -68,7 +68,7 @@ export class NodeChangeDetector {
 
   /** A change of a machine affects all of its nodes. Their own events become steps of the machine's event. */
   #detectMachineChange({ node, snapshot, at }: NodeObservation): ActivityEvent[] {
-    const { machine, machineIsAway = false } = node.container ?? {};
+    const { machine, isMachineUnreachable: machineIsAway = false } = node.container ?? {};
     if (machine === undefined) return [];
     const wasUnresponsive = this.#isUnresponsiveByMachine.get(machine) ?? machineIsAway;
     this.#isUnresponsiveByMachine.set(machine, machineIsAway);
@@ -78,65 +78,69 @@ export class NodeChangeDetector {
     const event = { at, kind: 'engine', nodes, subject: `machine ${machine}` } as const;
     if (!machineIsAway) {
       const what = activityEventText('responds', machine);
-      return [{ ...event, state: 'answers', severity: 'good', what, stepActions: ['start'] }];
+      return [{ ...event, state: 'answers', severity: 'good', what, actionsShownAsSteps: ['start'] }];
     }
-    const roles = describeRoles(nodesOnMachine.map(({ id, intended }) => this.roleOf(id) ?? intended));
+    const roles = describeRoles(
+      nodesOnMachine.map(({ id, intendedRole: intended }) => this.roleOf(id) ?? intended),
+    );
     const what = activityEventText('silentBecause', machine, roles);
-    return [{ ...event, state: 'silent', severity: 'error', what, stepActions: ['silence'] }];
+    return [{ ...event, state: 'silent', severity: 'error', what, actionsShownAsSteps: ['silence'] }];
   }
 
   #detectNodeChanges(observation: NodeObservation): ActivityEvent[] {
-    const { node, snapshot, before, at, isDown } = observation;
-    const { answer } = node;
+    const { node, snapshot, previousState: before, at, isReportedDown: isDown } = observation;
+    const { pollResult } = node;
     // Already compared: a new container list repeats the last answers.
     if (
-      answer === before.answer ||
-      (answer.kind === 'data' && answer.at - answer.tookMs <= this.ignoreAnswersUntil)
+      pollResult === before.pollResult ||
+      (pollResult.kind === 'data' && pollResult.at - pollResult.tookMs <= this.ignorePollResultsUntil)
     )
       return [];
-    const current = nodeStateAfterAnswer(observation);
+    const current = nodeStateAfterPoll(observation);
     const isAfterPollGap =
-      answer.kind === 'data' &&
+      pollResult.kind === 'data' &&
       before.reachability === 'answers' &&
-      before.at > 0 &&
-      at - before.at > POLL_GAP_TOLERANCE_MS;
-    const change: NodeStateChange = { ...observation, current, isAfterPollGap };
-    if (answer.kind === 'data') {
+      before.lastReplyAt > 0 &&
+      at - before.lastReplyAt > POLL_GAP_TOLERANCE_MS;
+    const change: NodeStateChange = { ...observation, currentState: current, isAfterPollGap };
+    if (pollResult.kind === 'data') {
       this.#nodes.set(node.id, current);
       const events = [
         ...(before.reachability === 'silent' ? [respondingAgainEvent(change)] : []),
         ...(current.election
-          ? electionEvents(change, shardIndexOf(snapshot, current.election.oldMaster))
+          ? electionEvents(change, shardIndexOf(snapshot, current.election.oldMasterId))
           : []),
-        ...masterVacancyEvents(change),
+        ...unreplacedMasterEvents(change),
         ...replicationEvents(change),
         ...(snapshot.shape === 'cluster' ? this.#detectClusterChanges(change) : []),
       ];
       // While the user connects the nodes, changing roles and a cluster that is down are no failures.
-      if (awaitsManualWiring(snapshot))
+      if (awaitsManualSetup(snapshot))
         return events.map(({ failoverRole: _, ...event }) => ({ ...event, severity: 'info' }));
       return events.map((event) => ({ ...event, groupingAction: 'settling' }));
     }
     // The engine reports both a container that stops and one that is disconnected from its network.
     const isKnownDown =
-      answer.kind === 'notRunning' || node.container?.cutOffFrom !== undefined || isDown(node.id);
+      pollResult.kind === 'notRunning' ||
+      node.container?.disconnectedFromNetwork !== undefined ||
+      isDown(node.id);
     if (
-      answer.kind === 'unreachable' &&
+      pollResult.kind === 'unreachable' &&
       before.reachability === 'answers' &&
       !isKnownDown &&
       !isNodeSlow(node, snapshot)
     ) {
-      this.#nodes.set(node.id, { ...before, answer, reachability: 'silent' });
-      return [notRespondingEvent(change, answer)];
+      this.#nodes.set(node.id, { ...before, pollResult, reachability: 'silent' });
+      return [notRespondingEvent(change, pollResult)];
     }
     // A silence that was reported ends only with an answer.
     if (isKnownDown && before.reachability !== 'silent')
-      this.#nodes.set(node.id, { ...before, answer, reachability: 'unknown' });
+      this.#nodes.set(node.id, { ...before, pollResult, reachability: 'unknown' });
     return [];
   }
 
   #detectClusterChanges(change: NodeStateChange): ActivityEvent[] {
-    const { node, before, current } = change;
+    const { node, previousState: before, currentState: current } = change;
     const sameView = before.slots === current.slots && before.failingPeers === current.failingPeers;
     if (sameView && before.role === current.role && before.clusterState === current.clusterState) return [];
     const events = [
@@ -155,7 +159,7 @@ export class NodeChangeDetector {
 
 function notRespondingEvent(
   change: NodeStateChange,
-  { cause, reason, since, unanswered }: UnreachableAnswer,
+  { cause, reason, since, unanswered }: UnreachablePollResult,
 ): ActivityEvent {
   const { name } = change.node;
   const isLoading = reason === 'loading';

@@ -13,24 +13,31 @@ import {
   POLL_ROUND_TOLERANCE_MS,
 } from './activity-event';
 import type {
-  MasterVacancy,
   NodeObservation,
   NodeStateChange,
   PendingElection,
   TrackedNodeState,
+  UnreplacedFailedMaster,
 } from './node-state';
 
-const clusterViewIn = (answer: TrackedNodeState['answer']): ClusterView | undefined =>
-  answer?.kind === 'data' ? answer.cluster : undefined;
+const clusterViewIn = (pollResult: TrackedNodeState['pollResult']): ClusterView | undefined =>
+  pollResult?.kind === 'data' ? pollResult.cluster : undefined;
 
 /** Votes take milliseconds, so those that are missing after a round of polling have been refused, or cannot come. */
-const isElectionDecided = ({ noticedAt }: PendingElection, { at, role }: TrackedNodeState): boolean =>
-  role === 'master' || at - noticedAt >= POLL_ROUND_TOLERANCE_MS;
+const isElectionDecided = (
+  { noticedAt }: PendingElection,
+  { lastReplyAt: at, role }: TrackedNodeState,
+): boolean => role === 'master' || at - noticedAt >= POLL_ROUND_TOLERANCE_MS;
 
 /** The election that a node's counters show to be under way, or to have ended since its previous answer. */
-export function detectElection({ node, snapshot, before, at }: NodeObservation): PendingElection | undefined {
-  const previousView = clusterViewIn(before.answer);
-  const currentView = clusterViewIn(node.answer);
+export function detectElection({
+  node,
+  snapshot,
+  previousState: before,
+  at,
+}: NodeObservation): PendingElection | undefined {
+  const previousView = clusterViewIn(before.pollResult);
+  const currentView = clusterViewIn(node.pollResult);
   if (!previousView || !currentView) return undefined;
   const requests = (currentView.voteRequests ?? 0) - (previousView.voteRequests ?? 0);
   if (requests === 0)
@@ -38,21 +45,26 @@ export function detectElection({ node, snapshot, before, at }: NodeObservation):
   const oldMasterId = masterOf(node, snapshot)?.id ?? before.lastLinkedMasterId;
   // One election asks each other node once. The votes of several cannot be told apart.
   if (oldMasterId === undefined || requests < 0 || requests >= currentView.peers.length) return undefined;
-  return { oldMaster: oldMasterId, after: before.at, noticedAt: at, earlierVotes: previousView.votes ?? 0 };
+  return {
+    oldMasterId,
+    beganAfter: before.lastReplyAt,
+    noticedAt: at,
+    earlierVoteCount: previousView.votes ?? 0,
+  };
 }
 
 /** The result of an election for the place of a master that has failed. */
 export function electionEvents(change: NodeStateChange, shard: number): ActivityEvent[] {
-  const { node, snapshot, before, current, at, isAfterPollGap } = change;
+  const { node, snapshot, previousState: before, currentState: current, at, isAfterPollGap } = change;
   const { election } = current;
-  const view = clusterViewIn(node.answer);
+  const view = clusterViewIn(node.pollResult);
   if (!election || !view || isAfterPollGap || !isElectionDecided(election, current)) return [];
-  const { oldMaster, after, earlierVotes } = election;
+  const { oldMasterId: oldMaster, beganAfter: after, earlierVoteCount: earlierVotes } = election;
   if (![before, current].some(({ failingPeers }) => failingPeers.get(oldMaster)?.flag === 'fail')) return [];
   const votes = (view.votes ?? 0) - earlierVotes;
   const voters = view.peers.filter(({ slots }) => slots.length > 0).length;
   const neededVotes = majorityOf(voters);
-  const part = { role: 'begin', shard, old: oldMaster } as const;
+  const part = { role: 'begin', shard, oldMaster } as const;
   const event = {
     at,
     kind: 'cluster',
@@ -93,15 +105,15 @@ export function electionEvents(change: NodeStateChange, shard: number): Activity
   return [{ ...event, state: `${votes}`, severity: 'error', what, logMatcher: logged, explain }];
 }
 
-export function detectMasterVacancy(
-  { node, snapshot, before, at }: NodeObservation,
+export function detectUnreplacedMaster(
+  { node, snapshot, previousState: before, at }: NodeObservation,
   { lastLinkedMasterId, failingPeers }: Pick<TrackedNodeState, 'lastLinkedMasterId' | 'failingPeers'>,
-): MasterVacancy | undefined {
+): UnreplacedFailedMaster | undefined {
   const oldMasterId = masterOf(node, snapshot)?.id ?? lastLinkedMasterId;
   if (oldMasterId === undefined || failingPeers.get(oldMasterId)?.flag !== 'fail') return undefined;
-  return before.vacancy?.oldMaster === oldMasterId
-    ? before.vacancy
-    : { oldMaster: oldMasterId, after: before.at || at };
+  return before.unreplacedMaster?.oldMasterId === oldMasterId
+    ? before.unreplacedMaster
+    : { oldMasterId, lastReplyBeforeFailAt: before.lastReplyAt || at };
 }
 
 /** The other reasons in such a line are the stages of an election. */
@@ -111,29 +123,30 @@ const TOO_STALE_MESSAGE = /^Currently unable to failover: (Disconnected from .*)
  * Why a replica starts no election, if its log says so. Some servers log that only after cluster-node-timeout, so the
  * log is read whenever the wait has doubled.
  */
-export function masterVacancyEvents({
+export function unreplacedMasterEvents({
   node,
-  before,
-  current: { vacancy },
+  previousState: before,
+  currentState: { unreplacedMaster: vacancy },
   at,
 }: NodeStateChange): ActivityEvent[] {
   if (!vacancy || vacancy.isExplained) return [];
   const waitDoublingsUntil = (until: number): number =>
-    Math.floor(Math.log2((until - vacancy.after) / POLL_ROUND_TOLERANCE_MS));
-  if (waitDoublingsUntil(at) < 0 || waitDoublingsUntil(at) === waitDoublingsUntil(before.at)) return [];
+    Math.floor(Math.log2((until - vacancy.lastReplyBeforeFailAt) / POLL_ROUND_TOLERANCE_MS));
+  if (waitDoublingsUntil(at) < 0 || waitDoublingsUntil(at) === waitDoublingsUntil(before.lastReplyAt))
+    return [];
   const explain = async (
     event: ActivityEvent,
     { readLog }: EventExplanationSources,
   ): Promise<ActivityEvent[]> => {
     const line = (await readLog(node.id))?.find(
-      ({ at: time = 0, message }) => time >= vacancy.after && TOO_STALE_MESSAGE.test(message),
+      ({ at: time = 0, message }) => time >= vacancy.lastReplyBeforeFailAt && TOO_STALE_MESSAGE.test(message),
     );
     if (!line?.at || vacancy.isExplained) return [];
     vacancy.isExplained = true;
     const details = [activityEventText('logSays', line.message.replace(TOO_STALE_MESSAGE, '$1'))];
     return [{ ...event, at: line.at, isTimeExact: true, details }];
   };
-  const what = activityEventText('noCandidacy', node.name, nodeNameFromId(vacancy.oldMaster));
+  const what = activityEventText('noCandidacy', node.name, nodeNameFromId(vacancy.oldMasterId));
   const subject = `votes ${node.id}`;
   return [
     { at, kind: 'cluster', severity: 'error', what, nodes: [node.id], subject, state: 'barred', explain },
@@ -162,16 +175,16 @@ const MANUAL_FAILOVER_TIMEOUT_MS = 5000;
 
 /** Describes the masters that did not vote, and says when the replica tries again (clusterHandleSlaveFailover). */
 async function explainLostElection(
-  { node, snapshot, current }: NodeStateChange,
-  { oldMaster, after }: PendingElection,
+  { node, snapshot, currentState: current }: NodeStateChange,
+  { oldMasterId: oldMaster, beganAfter: after }: PendingElection,
   clusterId: string,
   { readLog, readSetting }: EventExplanationSources,
 ): Promise<Text[]> {
   const masters = clusterPeersOf(node)
     .flatMap(({ ip, port, slots }) => (slots.length > 0 && findNodeAt(snapshot, ip, port)) || [])
     .filter(({ id }) => id !== oldMaster);
-  const reasons = masters.map(async ({ id, name, answer }): Promise<Text[]> => {
-    if (current.failingPeers.has(id) || answer.kind === 'notRunning' || answer.kind === 'unreachable')
+  const reasons = masters.map(async ({ id, name, pollResult }): Promise<Text[]> => {
+    if (current.failingPeers.has(id) || pollResult.kind === 'notRunning' || pollResult.kind === 'unreachable')
       return [activityEventText('voterAway', name)];
     const denial = (await readLog(id))?.findLast(
       ({ at = 0, message }) => at >= after && message.startsWith(`Failover auth denied to ${clusterId}`),

@@ -1,4 +1,4 @@
-import { containerNameBeforeSetAside } from '../docker/containers/container-row';
+import { originalNameOfReplacedContainer } from '../docker/containers/container-row';
 import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
 import type { TopologyStore } from '../monitor/store';
@@ -36,7 +36,7 @@ export class EngineEventNodeResolver {
       // node has only its labels.
       const isReplacedByEventContainer = ({ container }: NodeSnapshot) =>
         container &&
-        containerName === (containerNameBeforeSetAside(container.name, container.id) ?? container.name);
+        containerName === (originalNameOfReplacedContainer(container.name, container.id) ?? container.name);
       const isAffected = (n: NodeSnapshot) =>
         n.container?.id === containerId ||
         (topology.id === id && n.name === name && isReplacedByEventContainer(n));

@@ -8,55 +8,73 @@ export const containerSubjectOf = (nodeId: string) => `container ${nodeId}`;
 
 interface EngineActionMeaning extends Pick<ActivityEvent, 'state' | 'severity' | 'replacesStates'> {
   readonly groupingAction: ContainerAction;
-  readonly words: ActivityEventId;
-  readonly role?: 'cause' | 'recovery';
+  readonly messageId: ActivityEventId;
+  readonly failoverRole?: 'cause' | 'recovery';
 }
 
 /** By the engine's name for an action. */
 const MEANINGS_BY_ACTION: Readonly<Record<string, EngineActionMeaning>> = {
-  create: { state: 'created', groupingAction: 'making', words: 'containerCreated', severity: 'info' },
-  start: { state: 'started', groupingAction: 'start', words: 'started', severity: 'good', role: 'recovery' },
+  create: { state: 'created', groupingAction: 'making', messageId: 'containerCreated', severity: 'info' },
+  start: {
+    state: 'started',
+    groupingAction: 'start',
+    messageId: 'started',
+    severity: 'good',
+    failoverRole: 'recovery',
+  },
   // This can be any signal. If it ended the server, `die` and `stop` follow.
-  kill: { state: 'signalled', groupingAction: 'end', words: 'signaled', severity: 'info' },
+  kill: { state: 'signalled', groupingAction: 'end', messageId: 'signaled', severity: 'info' },
   die: {
     state: 'died',
     groupingAction: 'end',
-    words: 'exited',
+    messageId: 'exited',
     severity: 'error',
-    role: 'cause',
+    failoverRole: 'cause',
     replacesStates: ['signalled', 'oom'],
   },
   stop: {
     state: 'stopped',
     groupingAction: 'end',
-    words: 'stopped',
+    messageId: 'stopped',
     severity: 'warning',
-    role: 'cause',
+    failoverRole: 'cause',
     replacesStates: ['signalled', 'died'],
   },
-  oom: { state: 'oom', groupingAction: 'end', words: 'outOfMemory', severity: 'error', role: 'cause' },
-  pause: { state: 'paused', groupingAction: 'pause', words: 'paused', severity: 'warning', role: 'cause' },
+  oom: {
+    state: 'oom',
+    groupingAction: 'end',
+    messageId: 'outOfMemory',
+    severity: 'error',
+    failoverRole: 'cause',
+  },
+  pause: {
+    state: 'paused',
+    groupingAction: 'pause',
+    messageId: 'paused',
+    severity: 'warning',
+    failoverRole: 'cause',
+  },
   unpause: {
     state: 'unpaused',
     groupingAction: 'unpause',
-    words: 'unpaused',
+    messageId: 'unpaused',
     severity: 'good',
-    role: 'recovery',
+    failoverRole: 'recovery',
   },
-  destroy: { state: 'destroyed', groupingAction: 'removal', words: 'containerRemoved', severity: 'info' },
+  destroy: { state: 'destroyed', groupingAction: 'removal', messageId: 'containerRemoved', severity: 'info' },
   'network disconnect': {
     state: 'cut',
     groupingAction: 'cut',
-    words: 'disconnected',
+    messageId: 'disconnected',
     severity: 'warning',
-    role: 'cause',
+    failoverRole: 'cause',
   },
   'network connect': {
     state: 'connected',
     groupingAction: 'connection',
-    words: 'reconnected',
+    messageId: 'reconnected',
     severity: 'good',
-    role: 'recovery',
+    failoverRole: 'recovery',
   },
 };
 
@@ -78,8 +96,11 @@ export function engineActivityEvent(
   if (action === 'network connect' && previousState !== 'cut') return undefined;
   const meaning = MEANINGS_BY_ACTION[action];
   if (!meaning) return undefined;
-  const { role, words, ...rest } =
-    action === 'die' ? { ...meaning, ...exitMeaningAfter(previousState, exitCode) } : meaning;
+  const {
+    failoverRole: role,
+    messageId: words,
+    ...rest
+  } = action === 'die' ? { ...meaning, ...exitMeaningAfter(previousState, exitCode) } : meaning;
   const what =
     action === 'die' ? activityEventText(words, node.name, exitCode) : activityEventText(words, node.name);
   const failoverRole: FailoverEventRole | undefined =
@@ -96,8 +117,8 @@ export function engineActivityEvent(
 
 function exitMeaningAfter(previousState: string | undefined, exitCode: number): Partial<EngineActionMeaning> {
   if (previousState === 'signalled')
-    return { words: exitCode === 137 ? 'killed' : 'terminated', severity: 'warning' };
-  return previousState === 'oom' ? { words: 'killedByKernel' } : {};
+    return { messageId: exitCode === 137 ? 'killed' : 'terminated', severity: 'warning' };
+  return previousState === 'oom' ? { messageId: 'killedByKernel' } : {};
 }
 
 /** Whether the last known state of a container is that it ended. */

@@ -21,7 +21,7 @@ export class EventHistory {
   }
 
   /** The events from a time on, ms since 1970. */
-  since(at: number): ActivityEvent[] {
+  eventsSince(at: number): ActivityEvent[] {
     return this.#events.filter((event) => event.at >= at);
   }
 

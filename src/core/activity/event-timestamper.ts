@@ -36,7 +36,7 @@ export class EventTimestamper {
   }
 
   /** Resolves when no event waits any more. */
-  async idle(): Promise<void> {
+  async whenIdle(): Promise<void> {
     await Promise.all(this.#workers.values());
   }
 

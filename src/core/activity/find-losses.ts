@@ -6,7 +6,7 @@ import { debugOnError } from '../model/failure';
 import { likelihoodOfWritesInRange } from '../model/losses/background-traffic';
 import { type DataLoss, isZeroLoss } from '../model/losses/data-loss';
 import {
-  type DiscardedRange,
+  type DiscardedStreamRange,
   findDiscardedRanges,
   wasLinkAliveUntilLost,
 } from '../model/losses/discarded-ranges';
@@ -24,7 +24,7 @@ import { lossOfReturnedMaster } from './returned-master-losses';
 export interface LossSearchResult {
   readonly losses: readonly DataLoss[];
   /** The replication ids of the streams of which nothing but pings and the sentinels' messages was discarded. */
-  readonly harmlessStreams: ReadonlySet<string>;
+  readonly losslessReplicationIds: ReadonlySet<string>;
 }
 
 const DEFAULT_PING_SECONDS = 10;
@@ -62,16 +62,17 @@ export async function findDataLosses(
       harmlessStreams.add(stream);
       continue;
     }
-    const { node, heir, backup, promotion } = range;
-    const at = range.at === undefined ? (backup?.at ?? source.now()) : toLocalTime(range.at);
+    const { node, successor, backup, promotion } = range;
+    const at =
+      range.discardedAt === undefined ? (backup?.at ?? source.now()) : toLocalTime(range.discardedAt);
     const promotedAt = promotion?.at ?? Number.NaN;
     const wasRequested = requestTimes.some(
       (one) => one <= promotedAt && promotedAt - one <= MAX_PROMOTION_DELAY_MS,
     );
     const hasOverflowed = !('listedAfter' in amount) && backup?.ownWrites?.overflowedBacklog !== undefined;
-    const loss = { node, heir, stream, at, ...amount };
+    const loss = { node, heir: successor, stream, at, ...amount };
     losses.push(
-      range.wasMaster
+      range.wasDiscardedByMaster
         ? { ...loss, kind: 'discarded', backup: backup?.name, hasOverflowed, wasRequested }
         : { ...loss, kind: 'crashed' },
     );
@@ -97,7 +98,7 @@ export async function findDataLosses(
     )
       losses.push({ ...rollback.loss, at: toLocalTime(rollback.loss.at) });
   for (const returnedMaster of returnedMasters) {
-    const { node, stream } = returnedMaster;
+    const { node, interimReplicationId: stream } = returnedMaster;
     const isAlreadyExplained =
       explainedStreams.includes(stream) || partitionLosses.some((one) => one.node === node);
     if (isAlreadyExplained || (await recordedStreams).has(stream)) continue;
@@ -106,14 +107,17 @@ export async function findDataLosses(
     if (isZeroLoss(loss)) harmlessStreams.add(stream);
     losses.push({ ...loss, at: toLocalTime(loss.at) });
   }
-  return { losses: [...losses, ...partitionLosses, ...unrelatedLosses], harmlessStreams };
+  return {
+    losses: [...losses, ...partitionLosses, ...unrelatedLosses],
+    losslessReplicationIds: harmlessStreams,
+  };
 }
 
 /** False if the replica shows that it had nothing which the restarted master lacks. */
 async function mayHaveHadWrites(
   source: LossSearchSource,
   topology: TopologySnapshot,
-  { loss, replica, linkedAt, hadLoadedKeys, bytes }: RestartRollback,
+  { loss, replica, lastSyncedAt: linkedAt, hadLoadedKeys, lostBytes: bytes }: RestartRollback,
 ): Promise<boolean> {
   const node = topology.nodes.find(({ id }) => id === replica);
   const { info, pingSeconds = DEFAULT_PING_SECONDS } =
@@ -121,13 +125,18 @@ async function mayHaveHadWrites(
   const sameRunInfo = serverStartTimeOf(info) <= linkedAt + 1000 ? info : undefined;
   if (loss.kind === 'restartedEmpty') return hadLoadedKeys || !(sameRunInfo && hasReceivedNoKey(sameRunInfo));
   if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return false;
-  const facts = { seconds: (loss.at - linkedAt) / 1000, wasLinkAlive: true, pingSeconds, info: undefined };
+  const facts = {
+    durationSeconds: (loss.at - linkedAt) / 1000,
+    wasLinkAlive: true,
+    pingPeriodSeconds: pingSeconds,
+    info: undefined,
+  };
   return bytes === undefined || likelihoodOfWritesInRange(topology, { ...facts, bytes }) !== 'none';
 }
 
 type LossAmount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;
 
-function lossAmountFromBackup({ backup, after }: DiscardedRange): LossAmount | undefined {
+function lossAmountFromBackup({ backup, afterOffset: after }: DiscardedStreamRange): LossAmount | undefined {
   const count = backup?.ownWrites?.after.find(({ offset }) => offset === after)?.count;
   return count === undefined ? undefined : { writes: { least: count, most: count }, listedAfter: after };
 }
@@ -136,14 +145,14 @@ function lossAmountFromBackup({ backup, after }: DiscardedRange): LossAmount | u
 async function estimateLossFromSize(
   source: LossSearchSource,
   topology: TopologySnapshot,
-  range: DiscardedRange,
+  range: DiscardedStreamRange,
   wasLinkAlive: boolean,
 ): Promise<LossAmount | undefined> {
-  const { after, end, promotion } = range;
+  const { afterOffset: after, end, promotion } = range;
   const master = topology.nodes.find(({ id }) => id === range.node);
   const { info, pingSeconds = DEFAULT_PING_SECONDS } =
     (master && (await readInfoAndPingPeriod(source, master))) ?? {};
-  const endedAt = range.at ?? (range.backup?.at ?? source.now()) - serverClockOffsetMs(topology);
+  const endedAt = range.discardedAt ?? (range.backup?.at ?? source.now()) - serverClockOffsetMs(topology);
   const beganAt = promotion?.linkLostAt ?? endedAt - ASSUMED_SPLIT_SECONDS * 1000;
   // A server that has restarted since knows nothing of that time.
   const sameRunInfo = serverStartTimeOf(info) <= Math.min(beganAt + 1000, endedAt) ? info : undefined;
@@ -152,9 +161,9 @@ async function estimateLossFromSize(
   const seconds = Math.max(0, endedAt - beganAt) / 1000;
   const verdict = likelihoodOfWritesInRange(topology, {
     bytes,
-    seconds,
+    durationSeconds: seconds,
     wasLinkAlive,
-    pingSeconds,
+    pingPeriodSeconds: pingSeconds,
     info: sameRunInfo,
   });
   return verdict === 'none' ? undefined : { writes: { least: verdict === 'certain' ? 1 : 0 }, bytes };
@@ -170,7 +179,7 @@ async function readInfoAndPingPeriod(
     const [info, config] =
       (await (
         await source.connectionTo?.(node.id)
-      )?.batch([
+      )?.runAllSettled([
         ['INFO', 'all'],
         ['CONFIG', 'GET', setting],
       ])) ?? [];
@@ -182,8 +191,10 @@ async function readInfoAndPingPeriod(
 
 /** The offset to add to a time in a server's log to get our own, in ms. */
 function serverClockOffsetMs({ nodes }: TopologySnapshot): number {
-  const offsets = nodes.flatMap(({ answer }) =>
-    answer.kind === 'data' && answer.server.time ? answer.at - answer.server.time : [],
+  const offsets = nodes.flatMap(({ pollResult }) =>
+    pollResult.kind === 'data' && pollResult.server.serverTimeMs
+      ? pollResult.at - pollResult.server.serverTimeMs
+      : [],
   );
   // A reply that took long only makes the difference larger.
   return offsets.length > 0 ? Math.min(...offsets) : 0;

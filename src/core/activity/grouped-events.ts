@@ -35,10 +35,10 @@ export interface TrackedFailover {
   readonly shard: number;
   /** The master being replaced, once known. */
   readonly oldMaster?: string;
-  readonly promoted?: { readonly node: string; readonly at: number };
-  readonly ended?: boolean;
-  readonly aborted?: boolean;
-  readonly result?: ActivityEvent;
+  readonly promotion?: { readonly node: string; readonly at: number };
+  readonly hasEnded?: boolean;
+  readonly isAborted?: boolean;
+  readonly resultEvent?: ActivityEvent;
   readonly steps: readonly ReportedEvent[];
   /** When the shard's next outage began. Nothing from then on belongs to this one. */
   readonly nextOutageAt?: number;
@@ -50,7 +50,7 @@ export function failoverAcceptsEvents(failover: TrackedFailover, at: number): bo
   return (
     at < (failover.nextOutageAt ?? Number.POSITIVE_INFINITY) &&
     at - lastReportedAt <=
-      (failover.result || failover.ended || failover.aborted
+      (failover.resultEvent || failover.hasEnded || failover.isAborted
         ? ENDED_FAILOVER_GRACE_MS
         : FAILOVER_IDLE_TIMEOUT_MS)
   );
@@ -73,44 +73,48 @@ export function belongsToFailover(
       // Nodes are polled one after another, so the promotion may be seen before all nodes have reported its cause.
       return (
         failoverRole.node === failover.oldMaster &&
-        (!failover.promoted ||
-          at - failover.promoted.at < (failoverRole.role === 'suspicion' ? POLL_ROUND_TOLERANCE_MS : 0))
+        (!failover.promotion ||
+          at - failover.promotion.at < (failoverRole.role === 'suspicion' ? POLL_ROUND_TOLERANCE_MS : 0))
       );
     case 'begin': {
       if (failoverRole.isPlanned) return false;
       const isSameMaster =
         failover.oldMaster === undefined ||
-        failoverRole.old === undefined ||
-        failoverRole.old === failover.oldMaster;
-      if (!failover.promoted) return isSameMaster;
+        failoverRole.oldMaster === undefined ||
+        failoverRole.oldMaster === failover.oldMaster;
+      if (!failover.promotion) return isSameMaster;
       // Each sentinel has its own connection, so a rival's request may be read after the leader's promotion.
       const isLateRivalRequest =
-        failoverRole.old !== undefined &&
-        failoverRole.old !== failover.promoted.node &&
-        at - failover.promoted.at <= POLL_ROUND_TOLERANCE_MS;
+        failoverRole.oldMaster !== undefined &&
+        failoverRole.oldMaster !== failover.promotion.node &&
+        at - failover.promotion.at <= POLL_ROUND_TOLERANCE_MS;
       return isSameMaster && isLateRivalRequest;
     }
     case 'promotion':
-      return failover.promoted === undefined || failover.promoted.node === failoverRole.node;
+      return failover.promotion === undefined || failover.promotion.node === failoverRole.node;
     case 'follows':
       // A promotion disconnects the node's own replicas. In a planned failover, the old master is one by then.
-      if (event.state === 'again' && failover.promoted)
+      if (event.state === 'again' && failover.promotion)
         return (
-          Math.abs(at - failover.promoted.at) <= POLL_ROUND_TOLERANCE_MS ||
+          Math.abs(at - failover.promotion.at) <= POLL_ROUND_TOLERANCE_MS ||
           failover.steps.some(
             ({ event: stepEvent }) => stepEvent.subject === event.subject && stepEvent.state === 'lost',
           )
         );
-      if (event.state === 'lost' && failover.promoted && at - failover.promoted.at > POLL_ROUND_TOLERANCE_MS)
+      if (
+        event.state === 'lost' &&
+        failover.promotion &&
+        at - failover.promotion.at > POLL_ROUND_TOLERANCE_MS
+      )
         return false;
       // The return of a crashed master is a separate event. If the old master handed over, however, its becoming a
       // replica is the end of this failover.
       return (
-        failoverRole.node !== failover.promoted?.node &&
+        failoverRole.node !== failover.promotion?.node &&
         (failoverRole.node !== failover.oldMaster || !isCausedByFailure(failover))
       );
     case 'result':
-      return failover.result === undefined;
+      return failover.resultEvent === undefined;
     case 'step':
       // Slots that come from another shard were migrated.
       return (
@@ -138,8 +142,8 @@ function isRepeated(failover: TrackedFailover, event: ActivityEvent, history: Ev
 }
 
 /** Whether an event can share the line of an earlier report. That line has one time for all the nodes that it names. */
-export const isSameReport = (
-  { event: stepEvent, reporters }: ReportedEvent,
+export const canMergeWithReport = (
+  { event: stepEvent, reporterNames: reporters }: ReportedEvent,
   event: ActivityEvent,
   history: EventHistory,
 ): boolean =>
@@ -151,10 +155,10 @@ export const isSameReport = (
 /** Whether an event begins another outage: the new master fails, or the old one does again after it was kept. */
 export function isNextOutage(failover: TrackedFailover, { failoverRole, at }: ActivityEvent): boolean {
   if (failoverRole?.role !== 'cause' || failover.nextOutageAt !== undefined) return false;
-  if (failover.promoted) return failoverRole.node === failover.promoted.node && at > failover.promoted.at;
+  if (failover.promotion) return failoverRole.node === failover.promotion.node && at > failover.promotion.at;
   return (
     failoverRole.node === failover.oldMaster &&
-    (failover.aborted ||
+    (failover.isAborted ||
       failover.steps.some(({ event: stepEvent }) => stepEvent.failoverRole?.role === 'recovery'))
   );
 }
@@ -165,8 +169,8 @@ export function withFailoverStep(
   history: EventHistory,
 ): TrackedFailover {
   // Shown as the headline, not as a step.
-  if (event.failoverRole?.role === 'result') return { ...failover, result: event };
-  const sameIndex = failover.steps.findIndex((step) => isSameReport(step, event, history));
+  if (event.failoverRole?.role === 'result') return { ...failover, resultEvent: event };
+  const sameIndex = failover.steps.findIndex((step) => canMergeWithReport(step, event, history));
   const steps = [...failover.steps];
   const existingStep = steps[sameIndex];
   if (existingStep) steps[sameIndex] = mergeRepeatedEvent(existingStep, event);
@@ -174,15 +178,15 @@ export function withFailoverStep(
   const { failoverRole } = event;
   const oldMaster =
     failoverRole?.role === 'begin' || failoverRole?.role === 'promotion'
-      ? (failover.oldMaster ?? failoverRole.old)
+      ? (failover.oldMaster ?? failoverRole.oldMaster)
       : failover.oldMaster;
   // Sentinels learn of a promotion only with their next INFO, so the node's own report may be earlier.
   const isEarliestPromotion =
-    failoverRole?.role === 'promotion' && event.at < (failover.promoted?.at ?? Number.POSITIVE_INFINITY);
-  const promoted = isEarliestPromotion ? { node: failoverRole.node, at: event.at } : failover.promoted;
-  const ended = failover.ended || failoverRole?.role === 'end';
-  const aborted = failover.aborted || failoverRole?.role === 'abort';
-  return { ...failover, steps, oldMaster, promoted, ended, aborted };
+    failoverRole?.role === 'promotion' && event.at < (failover.promotion?.at ?? Number.POSITIVE_INFINITY);
+  const promoted = isEarliestPromotion ? { node: failoverRole.node, at: event.at } : failover.promotion;
+  const ended = failover.hasEnded || failoverRole?.role === 'end';
+  const aborted = failover.isAborted || failoverRole?.role === 'abort';
+  return { ...failover, steps, oldMaster, promotion: promoted, hasEnded: ended, isAborted: aborted };
 }
 
 /** Whether an event is the beginning of a planned failover. */
@@ -202,8 +206,8 @@ function isRedundantStep(
   failover: TrackedFailover,
 ): boolean {
   // After a failure, what the nodes report shows how far it got.
-  if (failover.aborted) return false;
-  if (!isPlanned(failover)) return failover.result !== undefined && state === 'master';
+  if (failover.isAborted) return false;
+  if (!isPlanned(failover)) return failover.resultEvent !== undefined && state === 'master';
   if (state === 'lost')
     return laterSteps.some(
       ({ event: stepEvent }) => stepEvent.subject === subject && stepEvent.state === 'new',
@@ -218,7 +222,10 @@ const isCausedByFailure = (failover: TrackedFailover): boolean =>
  * Moves a step that no log has dated to the time at which it must have happened. Reports of nodes and sentinels arrive
  * in any order.
  */
-function withPlausibleTime(step: ReportedEvent, { promoted, steps }: TrackedFailover): ReportedEvent {
+function withPlausibleTime(
+  step: ReportedEvent,
+  { promotion: promoted, steps }: TrackedFailover,
+): ReportedEvent {
   const { event: stepEvent } = step;
   if (stepEvent.isTimeExact || !promoted) return step;
   const movedTo = (time: number): ReportedEvent => ({ ...step, event: { ...stepEvent, at: time } });
@@ -254,16 +261,16 @@ export function failoverToActivityEntry(failover: TrackedFailover): ActivityEntr
     (step, i) => !isRedundantStep(step, sortedSteps.slice(i + 1), failover),
   );
   const at = sortedSteps[0]?.event.at ?? 0;
-  const nodes = [failover.oldMaster, failover.promoted?.node, ...sortedSteps.flatMap((s) => s.event.nodes)];
+  const nodes = [failover.oldMaster, failover.promotion?.node, ...sortedSteps.flatMap((s) => s.event.nodes)];
   return {
     id: failover.id,
     at,
-    resultAt: Math.round((failover.result ?? failover.promoted ?? sortedSteps.at(-1)?.event)?.at ?? at),
+    resultAt: Math.round((failover.resultEvent ?? failover.promotion ?? sortedSteps.at(-1)?.event)?.at ?? at),
     kind: 'failover',
     ...failoverHeadline(failover, sortedSteps),
     ...(failover.oldMaster &&
-      failover.promoted &&
-      isCausedByFailure(failover) && { takeover: { from: failover.oldMaster, to: failover.promoted.node } }),
+      failover.promotion &&
+      isCausedByFailure(failover) && { takeover: { from: failover.oldMaster, to: failover.promotion.node } }),
     nodes: [...new Set(nodes.filter((n) => n !== undefined))],
     steps: toActivitySteps(at, visibleSteps),
   };
@@ -287,14 +294,15 @@ function failoverHeadline(
   failover: TrackedFailover,
   sortedSteps: EventGroup,
 ): { what: Text; severity: ActivitySeverity } {
-  if (failover.result) return { what: failover.result.what, severity: failover.result.severity };
+  if (failover.resultEvent)
+    return { what: failover.resultEvent.what, severity: failover.resultEvent.severity };
   const oldName = failover.oldMaster === undefined ? undefined : nodeNameFromId(failover.oldMaster);
-  if (failover.promoted) {
-    const newName = nodeNameFromId(failover.promoted.node);
+  if (failover.promotion) {
+    const newName = nodeNameFromId(failover.promotion.node);
     const firstStep = sortedSteps.find(
       ({ event: stepEvent }) => isOutageEvent(stepEvent) || stepEvent.failoverRole?.role === 'begin',
     );
-    const duration = formatDuration(failover.promoted.at - (firstStep?.event ?? failover.promoted).at);
+    const duration = formatDuration(failover.promotion.at - (firstStep?.event ?? failover.promotion).at);
     if (oldName === undefined) return { what: activityEventText('becameMaster', newName), severity: 'info' };
     // The outage began an unknown time before the servers suspected it.
     const suspicion =
@@ -315,7 +323,7 @@ function failoverHeadline(
       : { what: activityEventText('failedOver', oldName, newName), severity: 'info' };
   }
   const masterName = oldName ?? activityEventText('theMaster');
-  return failover.aborted
+  return failover.isAborted
     ? { what: activityEventText('failoverAborted', masterName), severity: 'error' }
     : { what: activityEventText('failoverPending', masterName), severity: 'warning' };
 }
@@ -345,11 +353,11 @@ export function belongsToEventGroup(group: EventGroup, event: ActivityEvent): bo
   const [first] = group;
   const { groupingAction } = event;
   if (!first) return false;
-  if (first.event.stepActions?.includes('silence')) return isCausedByMachine(first.event, event);
+  if (first.event.actionsShownAsSteps?.includes('silence')) return isCausedByMachine(first.event, event);
   if (first.event.topic === 'slots') return isPartOfMigration(first, event);
   if (!groupingAction) return false;
   if (isOperationGroup(group)) {
-    const { nodes, stepActions = [], state } = first.event;
+    const { nodes, actionsShownAsSteps: stepActions = [], state } = first.event;
     const isSettling = groupingAction === 'settling';
     const isStep = isSettling
       ? stepActions.includes('start')
@@ -366,7 +374,7 @@ export function belongsToEventGroup(group: EventGroup, event: ActivityEvent): bo
     return (
       sinceLastReportMs <= SUSPICION_TOLERANCE_MS &&
       group.every(
-        ({ event: stepEvent, reporters }) =>
+        ({ event: stepEvent, reporterNames: reporters }) =>
           isPeerSuspicionEvent(stepEvent) &&
           stepEvent.state === event.state &&
           reporters.includes(event.reportedBy),
@@ -398,14 +406,15 @@ function isPartOfMigration(
 
 /** Whether an event says of nodes that they do not respond, when their machine does not. */
 function isCausedByMachine(machineEvent: ActivityEvent, { nodes, state, at }: ActivityEvent): boolean {
-  const isSilence = state === 'silent' || state === 'down';
+  const isUnresponsive = state === 'silent' || state === 'down';
   const isOnMachine = nodes.length > 0 && nodes.every((id) => machineEvent.nodes.includes(id));
   // Other nodes notice only after their own timeouts, and so do we if a machine loses power.
-  return isSilence && isOnMachine && Math.abs(at - machineEvent.at) <= FAILOVER_IDLE_TIMEOUT_MS;
+  return isUnresponsive && isOnMachine && Math.abs(at - machineEvent.at) <= FAILOVER_IDLE_TIMEOUT_MS;
 }
 
 /** Whether the group is an operation or what happened to a machine, whose own event comes first. */
-export const isOperationGroup = (group: EventGroup): boolean => group[0]?.event.stepActions !== undefined;
+export const isOperationGroup = (group: EventGroup): boolean =>
+  group[0]?.event.actionsShownAsSteps !== undefined;
 
 /**
  * Combines several events into one entry with steps, whose times are relative to the first one. A single event becomes
@@ -447,7 +456,7 @@ export function eventGroupToActivityEntry(id: string, group: EventGroup): Activi
   };
 }
 
-function topicOf({ topic, stepActions = [] }: ActivityEvent): ActivityTopic | undefined {
+function topicOf({ topic, actionsShownAsSteps: stepActions = [] }: ActivityEvent): ActivityTopic | undefined {
   const includesAction = (action: ContainerAction): boolean => stepActions.includes(action);
   if (topic) return topic;
   if (includesAction('end') && includesAction('start')) return 'restart';
@@ -477,7 +486,9 @@ function describeGroup(group: EventGroup): Text {
   const allHaveState = (state: string) => group.every((t) => t.event.state === state);
   const [first] = group;
   if (first && isPeerSuspicionEvent(first.event)) {
-    const reporters = first.reporters.filter((name) => group.every((t) => t.reporters.includes(name)));
+    const reporters = first.reporterNames.filter((name) =>
+      group.every((t) => t.reporterNames.includes(name)),
+    );
     const what = activityEventText(allHaveState('down') ? 'severalSuspected' : 'severalBack', group.length);
     return text('{0}: {1}', nameList(reporters), what);
   }

@@ -1,5 +1,5 @@
-import { hasDownFlag, serversInSentinelView } from '../model/answers/peer-reports';
 import { clusterPeersOf } from '../model/cluster-facts';
+import { hasDownFlag, serversInSentinelView } from '../model/poll-results/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf, sentinelViewsOf } from '../model/topology';
@@ -34,8 +34,8 @@ function resolvedIncidentsOfNode(
   snapshot: TopologySnapshot,
   at: number,
 ): IncidentPattern[] {
-  const { id, name, shard, answer } = node;
-  if (!('server' in answer) || isSuspected(node, snapshot)) return [];
+  const { id, name, shard, pollResult } = node;
+  if (!('server' in pollResult) || isSuspected(node, snapshot)) return [];
   const recoveryRole =
     shard === undefined ? {} : ({ failoverRole: { role: 'recovery', shard, node: id } } as const);
   const createIncident = (
@@ -60,15 +60,15 @@ function resolvedIncidentsOfNode(
     createIncident(containerKeys('died', 'stopped', 'paused', 'cut'), runningKeys, ...respondsEnding),
     createIncident([`seen ${id} down`, `agreed ${id} down`], [`seen ${id} up`], ...backInClusterEnding),
   ];
-  if (answer.kind === 'sentinel') {
+  if (pollResult.kind === 'sentinel') {
     const what = text('{0}: {1}', name, activityEventText('tiltEnded'));
-    return answer.tilt
+    return pollResult.isInTilt
       ? incidents
       : [...incidents, createIncident([`tilt ${name} on`], [], `tilt ${name}`, 'off', what)];
   }
   const linkDownKeys = [`follows ${id} lost`, `copy ${id} refused`];
   const linkUpKeys = [`follows ${id} new`, `follows ${id} again`, `role ${id} master`];
-  const master = answer.replication.role === 'replica' && masterOf(node, snapshot);
+  const master = pollResult.replication.role === 'replica' && masterOf(node, snapshot);
   if (master === undefined) return incidents;
   return [
     ...incidents,

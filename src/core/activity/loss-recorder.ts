@@ -28,7 +28,7 @@ const SAME_LOSS_TOLERANCE_MS = 60_000;
 
 /** The part of the activity logs that a recorder needs. */
 interface ActivityAccess {
-  latest(topologyId: string, limit: number): readonly ActivityEntry[];
+  latestEntries(topologyId: string, limit: number): readonly ActivityEntry[];
   merge(topologyId: string, entries: readonly SharedActivityEntry[]): void;
   mergeStoredEntries(): Promise<void>;
 }
@@ -37,7 +37,7 @@ interface ActivityAccess {
 const streamFingerprintOf = ({ nodes }: TopologySnapshot): string =>
   nodes
     .map(replicationOf)
-    .map((facts) => facts && `${facts.replicationId} ${facts.role === 'replica' && facts.link}`)
+    .map((facts) => facts && `${facts.replicationId} ${facts.role === 'replica' && facts.linkStatus}`)
     .join();
 
 /** Enters the losses of one topology into its activity: each once, with the best that any process knows of it. */
@@ -59,7 +59,7 @@ export class LossRecorder {
   ) {}
 
   /** Resolves when all that has been found is entered, or waits for a drill. */
-  get idle(): Promise<unknown> {
+  get whenIdle(): Promise<unknown> {
     return this.#pendingSearch;
   }
 
@@ -76,7 +76,7 @@ export class LossRecorder {
         recordedStreams,
       ]);
       for (const loss of result.losses) this.add(loss);
-      return result.harmlessStreams;
+      return result.losslessReplicationIds;
     });
     this.#pendingSearch = searchResult;
     return searchResult;
@@ -84,7 +84,7 @@ export class LossRecorder {
 
   async #readRecordedStreams(): Promise<Set<string>> {
     await this.activity.mergeStoredEntries();
-    const entries = this.activity.latest(this.topologyId, MAX_ACTIVITY_ENTRIES);
+    const entries = this.activity.latestEntries(this.topologyId, MAX_ACTIVITY_ENTRIES);
     return new Set(entries.flatMap(({ lostData }) => lostData?.stream ?? []));
   }
 
@@ -94,7 +94,7 @@ export class LossRecorder {
     // An operation passes through states that look like a loss, and may yet make a backup.
     if (topology.runningOperations?.some(({ endedAt }) => endedAt === undefined)) return;
     // Polling reports the count of a demoted master as soon as that has its copy.
-    if (topology.nodes.some((node) => node.soleWrites && observedRole(node) === 'replica')) return;
+    if (topology.nodes.some((node) => node.unreplicatedWrites && observedRole(node) === 'replica')) return;
     const fingerprint = streamFingerprintOf(topology);
     if (fingerprint === this.#searchedFingerprint) return;
     this.#searchedFingerprint = fingerprint;
@@ -129,7 +129,7 @@ export class LossRecorder {
     const isDrilling = store.runningDrills.some(({ node }) => topology?.nodes.some(({ id }) => id === node));
     if (isDrilling) this.#lastDrillSeenAt = now;
     if (!topology || this.#losses.size === 0) return;
-    const entries = this.activity.latest(topology.id, MAX_ACTIVITY_ENTRIES);
+    const entries = this.activity.latestEntries(topology.id, MAX_ACTIVITY_ENTRIES);
     const drills = entries.filter(({ drill }) => drill);
     for (const loss of this.#losses.values()) {
       const report = drills.find(

@@ -7,45 +7,45 @@ import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf, observedRole } from '../model/topology';
 import { activityEventText } from '../stored/event-texts';
 import { type ActivityEvent, type FailoverEventRole, nodeNameFromId } from './activity-event';
-import { detectElection, detectMasterVacancy } from './cluster-elections';
+import { detectElection, detectUnreplacedMaster } from './cluster-elections';
 import type { FailingPeer, NodeObservation, NodeStateChange, TrackedNodeState } from './node-state';
 import {
   createResyncExplainer,
   hasNodeRestarted,
-  LINK_UP_LINE,
+  LINK_UP_LOG_PATTERN,
   nextSyncTracking,
   servedSyncEvents,
 } from './resynchronizations';
 
 /** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
-export function nodeStateAfterAnswer(observation: NodeObservation): TrackedNodeState {
-  const { node, snapshot, before, at } = observation;
-  const { answer } = node;
-  if (answer.kind !== 'data') return before;
-  const { replication, cluster } = answer;
-  const linkUp = replication.role === 'replica' && replication.link === 'up';
+export function nodeStateAfterPoll(observation: NodeObservation): TrackedNodeState {
+  const { node, snapshot, previousState: before, at } = observation;
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data') return before;
+  const { replication, cluster } = pollResult;
+  const linkUp = replication.role === 'replica' && replication.linkStatus === 'up';
   const previousMaster = replication.role === 'master' ? undefined : before.lastLinkedMasterId;
   const sync = fullSyncState(node, snapshot);
   // A view stays the same object while its content is unchanged, so there is nothing new in it.
-  const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
+  const sameView = before.pollResult?.kind === 'data' && before.pollResult.cluster === cluster;
   const following = linkUp ? (masterOf(node, snapshot)?.id ?? previousMaster) : previousMaster;
-  const link = { at, role: replication.role, lastLinkedMasterId: following, linkUp };
+  const link = { lastReplyAt: at, role: replication.role, lastLinkedMasterId: following, isLinkUp: linkUp };
   const syncs = nextSyncTracking(observation, link);
   // A master that counts a synchronization has not refused it, whether it lists the replica or not.
   const isSyncServedByMaster =
     linkUp || sync === 'accepted' || syncs.servedSyncCount !== before.syncTracking.servedSyncCount;
   const failing = sameView ? before.failingPeers : failingPeers(node, snapshot);
   return {
-    answer,
+    pollResult,
     reachability: 'answers',
     ...link,
     syncTracking: syncs,
     election: detectElection(observation),
-    vacancy:
+    unreplacedMaster:
       failing.size > 0
-        ? detectMasterVacancy(observation, { lastLinkedMasterId: following, failingPeers: failing })
+        ? detectUnreplacedMaster(observation, { lastLinkedMasterId: following, failingPeers: failing })
         : undefined,
-    syncing: sync === 'accepted',
+    isSyncing: sync === 'accepted',
     unlistedSyncCount: isSyncServedByMaster ? 0 : before.unlistedSyncCount + Number(sync === 'unlisted'),
     replicationId: replication.replicationId,
     hadReplicas:
@@ -63,9 +63,9 @@ function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<strin
     const flag = flags.includes('fail') ? 'fail' : flags.includes('fail?') ? 'fail?' : undefined;
     if (!flag) continue;
     const peer = snapshot.nodes.find((n) =>
-      n.answer.kind === 'data' ? n.answer.cluster?.myId === id : n === findNodeAt(snapshot, ip, port),
+      n.pollResult.kind === 'data' ? n.pollResult.cluster?.myId === id : n === findNodeAt(snapshot, ip, port),
     );
-    if (peer) failing.set(peer.id, { flag, peer: id.replace(/\W/g, '') });
+    if (peer) failing.set(peer.id, { flag, clusterNodeId: id.replace(/\W/g, '') });
   }
   return failing;
 }
@@ -83,10 +83,10 @@ const LOG_PATTERNS = {
 
 /** A change lies between two answers, and the node's log tells where. */
 const logMatcherFor = (
-  { node, before }: NodeStateChange,
+  { node, previousState: before }: NodeStateChange,
   line: RegExp | undefined,
 ): Pick<ActivityEvent, 'logMatcher'> =>
-  line ? { logMatcher: { node: node.id, line, since: before.at } } : {};
+  line ? { logMatcher: { node: node.id, line, since: before.lastReplyAt } } : {};
 
 function nodeEvent(
   change: NodeStateChange,
@@ -116,7 +116,7 @@ export function reachabilityEvent(
   severity: ActivitySeverity,
   what: Text,
 ): ActivityEvent {
-  const { node, snapshot, before } = change;
+  const { node, snapshot, previousState: before } = change;
   const role = state === 'silent' ? 'cause' : 'recovery';
   const failoverRole: FailoverEventRole = { role, shard: shardIndexOf(snapshot, node.id), node: node.id };
   const content = eventContent(`answers ${node.id}`, state, severity, what);
@@ -131,13 +131,13 @@ export function shardIndexOf(snapshot: TopologySnapshot, ...ids: readonly (strin
 
 /** Changes in a node's replication: role, master, link, full syncs, replication history. */
 export function replicationEvents(change: NodeStateChange): ActivityEvent[] {
-  const { before } = change;
+  const { previousState: before } = change;
   if (before.role === undefined) return [];
   return [...roleEvents(change), ...linkEvents(change), ...syncEvents(change), ...servedSyncEvents(change)];
 }
 
 function roleEvents(change: NodeStateChange): ActivityEvent[] {
-  const { node, snapshot, before, current, isAfterPollGap } = change;
+  const { node, snapshot, previousState: before, currentState: current, isAfterPollGap } = change;
   if (current.role === before.role) return [];
   const subject = `role ${node.id}`;
   if (current.role === 'master') {
@@ -146,7 +146,7 @@ function roleEvents(change: NodeStateChange): ActivityEvent[] {
       role: 'promotion',
       shard: shardIndexOf(snapshot, oldMaster, node.id),
       node: node.id,
-      old: oldMaster,
+      oldMaster,
       isAfterPollGap,
       isOldMasterStillMaster: snapshot.nodes.some((n) => n.id === oldMaster && observedRole(n) === 'master'),
     };
@@ -160,7 +160,7 @@ function roleEvents(change: NodeStateChange): ActivityEvent[] {
     ];
   }
   // If the link is up, the event that it follows its new master says more.
-  if (current.linkUp) return [];
+  if (current.isLinkUp) return [];
   const failoverRole: FailoverEventRole = {
     role: 'follows',
     shard: shardIndexOf(snapshot, node.id),
@@ -172,7 +172,7 @@ function roleEvents(change: NodeStateChange): ActivityEvent[] {
   ];
 }
 
-function followerFailoverRole({ node, snapshot, current }: NodeStateChange): FailoverEventRole {
+function followerFailoverRole({ node, snapshot, currentState: current }: NodeStateChange): FailoverEventRole {
   return {
     role: 'follows',
     shard: shardIndexOf(snapshot, current.lastLinkedMasterId, node.id),
@@ -181,14 +181,14 @@ function followerFailoverRole({ node, snapshot, current }: NodeStateChange): Fai
 }
 
 function linkEvents(change: NodeStateChange): ActivityEvent[] {
-  const { node, snapshot, before, current } = change;
+  const { node, snapshot, previousState: before, currentState: current } = change;
   if (current.role !== 'replica') return [];
   const subject = `follows ${node.id}`;
   const failoverRole = followerFailoverRole(change);
-  if (current.linkUp) {
+  if (current.isLinkUp) {
     const masterId = current.lastLinkedMasterId;
     const isNewMaster = masterId !== before.lastLinkedMasterId;
-    const isVisibleChange = !before.linkUp || isNewMaster;
+    const isVisibleChange = !before.isLinkUp || isNewMaster;
     if (
       masterId === undefined ||
       (!isVisibleChange && current.syncTracking.servedSyncCount === before.syncTracking.servedSyncCount)
@@ -196,14 +196,14 @@ function linkEvents(change: NodeStateChange): ActivityEvent[] {
       return [];
     const what = activityEventText(isNewMaster ? 'follows' : 'linkUp', node.name, nodeNameFromId(masterId));
     const content = eventContent(subject, isNewMaster ? 'new' : 'again', 'good', what);
-    const event = nodeEvent(change, content, failoverRole, isVisibleChange ? LINK_UP_LINE : undefined);
+    const event = nodeEvent(change, content, failoverRole, isVisibleChange ? LINK_UP_LOG_PATTERN : undefined);
     return [
       current.syncTracking.servedSyncCount === undefined
         ? event
         : { ...event, explain: createResyncExplainer(change, isVisibleChange) },
     ];
   }
-  if (!before.linkUp || before.lastLinkedMasterId === undefined) return [];
+  if (!before.isLinkUp || before.lastLinkedMasterId === undefined) return [];
   // A replica that has just started, or was given another master, has lost nothing.
   const configuredMaster = masterOf(node, snapshot)?.id ?? before.lastLinkedMasterId;
   if (
@@ -214,7 +214,7 @@ function linkEvents(change: NodeStateChange): ActivityEvent[] {
     return [];
   const master = snapshot.nodes.find((n) => n.id === before.lastLinkedMasterId);
   // If the master is down, so is the link: no need to mention it.
-  if (master?.answer.kind !== 'data' || change.isDown(master.id)) return [];
+  if (master?.pollResult.kind !== 'data' || change.isReportedDown(master.id)) return [];
   const what = activityEventText('linkDown', node.name, master.name);
   // The master answers, so this is no sign of an outage: links also break when a master hands over.
   return [
@@ -223,20 +223,17 @@ function linkEvents(change: NodeStateChange): ActivityEvent[] {
 }
 
 /** After fewer answers, the master's answer may just be older than the request. */
-const ANSWERS_UNTIL_REFUSED = 3;
+const POLLS_UNTIL_REFUSED = 3;
 
 function syncEvents(change: NodeStateChange): ActivityEvent[] {
-  const { node, before, current } = change;
-  if (current.syncing && !before.syncing) {
+  const { node, previousState: before, currentState: current } = change;
+  if (current.isSyncing && !before.isSyncing) {
     const what = activityEventText('fullSync', node.name);
     return [
       nodeEvent(change, eventContent(`copy ${node.id}`, 'begun', 'info', what), followerFailoverRole(change)),
     ];
   }
-  if (
-    current.unlistedSyncCount === ANSWERS_UNTIL_REFUSED &&
-    before.unlistedSyncCount < ANSWERS_UNTIL_REFUSED
-  ) {
+  if (current.unlistedSyncCount === POLLS_UNTIL_REFUSED && before.unlistedSyncCount < POLLS_UNTIL_REFUSED) {
     // It reports a full one as soon as it has asked, also if it asked for a partial one.
     const what = activityEventText('syncRefused', node.name);
     return [nodeEvent(change, eventContent(`copy ${node.id}`, 'refused', 'warning', what))];
@@ -254,7 +251,7 @@ export function clusterViewEvents(
   change: NodeStateChange,
   roleOf: (nodeId: string) => TrackedNodeState['role'],
 ): ActivityEvent[] {
-  const { before, current } = change;
+  const { previousState: before, currentState: current } = change;
   if (before.clusterState === undefined) return [];
   const isMaster = (id: string): boolean => roleOf(id) === 'master';
   const peers = [...new Set([...before.failingPeers.keys(), ...current.failingPeers.keys()])];
@@ -267,12 +264,13 @@ export function clusterViewEvents(
 
 /** Undefined if the node still thinks the same of that peer. */
 function peerEvent(change: NodeStateChange, id: string, isMaster: boolean): ActivityEvent | undefined {
-  const { node, snapshot, before, current, at } = change;
+  const { node, snapshot, previousState: before, currentState: current, at } = change;
   const previousFlag = before.failingPeers.get(id)?.flag;
   const currentFlag = current.failingPeers.get(id)?.flag;
   if (previousFlag === currentFlag) return undefined;
   const name = nodeNameFromId(id);
-  const clusterNodeId = before.failingPeers.get(id)?.peer ?? current.failingPeers.get(id)?.peer;
+  const clusterNodeId =
+    before.failingPeers.get(id)?.clusterNodeId ?? current.failingPeers.get(id)?.clusterNodeId;
   const subjectAndReporter =
     currentFlag === 'fail' || previousFlag === 'fail'
       ? { subject: `agreed ${id}` }
@@ -312,7 +310,7 @@ function peerEvent(change: NodeStateChange, id: string, isMaster: boolean): Acti
 
 /** @param failedMaster id of a master that the node takes for failing, or did before */
 function clusterStateEvent(change: NodeStateChange, failedMaster: string | undefined): ActivityEvent {
-  const { node, snapshot, current } = change;
+  const { node, snapshot, currentState: current } = change;
   const shard = shardIndexOf(snapshot, failedMaster);
   const isClusterDown = current.clusterState === 'fail';
   const content = isClusterDown
@@ -338,7 +336,7 @@ export function slotOwnershipEvents(
   change: NodeStateChange,
   slotsByNode: ReadonlyMap<string, readonly SlotRange[]>,
 ): ActivityEvent[] {
-  const { node, snapshot, before, current } = change;
+  const { node, snapshot, previousState: before, currentState: current } = change;
   const line = before.role === 'replica' ? LOG_PATTERNS.promoted : undefined;
   if (before.clusterState === undefined || current.role !== 'master') return [];
   let gainedSlots = subtractSlots(current.slots, before.slots);

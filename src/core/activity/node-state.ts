@@ -1,24 +1,24 @@
 import type { SlotRange } from '../model/slot-ranges';
-import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../model/snapshot';
 
 /** The state of a node with which its next answer is compared. */
 export interface TrackedNodeState {
   /** The answer this state was derived from. */
-  readonly answer?: NodeAnswer;
+  readonly pollResult?: PollResult;
   /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
   readonly reachability: 'answers' | 'silent' | 'unknown';
   /** When it gave its last answer, ms since 1970; 0: never. */
-  readonly at: number;
+  readonly lastReplyAt: number;
   readonly role?: 'master' | 'replica';
   /** Id of the last master to which it had a working link, since it last was a master itself. */
   readonly lastLinkedMasterId?: string;
-  readonly linkUp: boolean;
-  readonly syncing: boolean;
+  readonly isLinkUp: boolean;
+  readonly isSyncing: boolean;
   /** In how many answers it has asked for a synchronization that its master knew nothing of. */
   readonly unlistedSyncCount: number;
   readonly syncTracking: SyncTracking;
   readonly election?: PendingElection;
-  readonly vacancy?: MasterVacancy;
+  readonly unreplacedMaster?: UnreplacedFailedMaster;
   readonly replicationId?: string;
   /** Whether it has had a replica under this replication id. */
   readonly hadReplicas: boolean;
@@ -32,14 +32,14 @@ export interface FailingPeer {
   /** In the node's own opinion (`fail?`) or by agreement (`fail`). */
   readonly flag: 'fail?' | 'fail';
   /** The failing node's id in the cluster, in hexadecimal digits. */
-  readonly peer: string;
+  readonly clusterNodeId: string;
 }
 
 export const INITIAL_NODE_STATE: TrackedNodeState = {
   reachability: 'unknown',
-  at: 0,
-  linkUp: false,
-  syncing: false,
+  lastReplyAt: 0,
+  isLinkUp: false,
+  isSyncing: false,
   unlistedSyncCount: 0,
   syncTracking: { servedSyncCount: undefined, checkedAt: 0, receivedByteSamples: [] },
   hadReplicas: false,
@@ -60,20 +60,20 @@ export interface SyncTracking {
 /** A replica has asked the masters for their votes, and the result has not been reported yet. */
 export interface PendingElection {
   /** Id of the master to be replaced. */
-  readonly oldMaster: string;
+  readonly oldMasterId: string;
   /** The election began between these two answers, ms since 1970. */
-  readonly after: number;
+  readonly beganAfter: number;
   readonly noticedAt: number;
   /** The votes that the node had received in earlier elections. */
-  readonly earlierVotes: number;
+  readonly earlierVoteCount: number;
 }
 
 /** A replica's master has been marked FAIL, and has not been replaced. */
-export interface MasterVacancy {
+export interface UnreplacedFailedMaster {
   /** Id of the master. */
-  readonly oldMaster: string;
+  readonly oldMasterId: string;
   /** The replica's last answer before that, ms since 1970. */
-  readonly after: number;
+  readonly lastReplyBeforeFailAt: number;
   /** Set once its log has said why it starts no election. */
   isExplained?: true;
 }
@@ -82,15 +82,15 @@ export interface MasterVacancy {
 export interface NodeObservation {
   readonly node: NodeSnapshot;
   readonly snapshot: TopologySnapshot;
-  readonly before: TrackedNodeState;
+  readonly previousState: TrackedNodeState;
   /** ms since 1970. */
   readonly at: number;
   /** Whether another source already reported that a node cannot answer. */
-  readonly isDown: (nodeId: string) => boolean;
+  readonly isReportedDown: (nodeId: string) => boolean;
 }
 
 export interface NodeStateChange extends NodeObservation {
-  readonly current: TrackedNodeState;
+  readonly currentState: TrackedNodeState;
   /** Whether the node was not polled for a while, so that changes in between have no known time. */
   readonly isAfterPollGap: boolean;
 }

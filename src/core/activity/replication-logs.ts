@@ -52,7 +52,7 @@ export async function readReplicationLogs(
   // The lines of several servers in one container cannot be told apart.
   const nodes = topology.nodes.filter(
     (node) =>
-      node.intended !== 'sentinel' &&
+      node.intendedRole !== 'sentinel' &&
       hasContainer(node) &&
       otherNodesInContainer(node, topology.nodes).length === 0,
   );

@@ -11,33 +11,40 @@ import type { NodeObservation, NodeStateChange, SyncTracking, TrackedNodeState }
 /** A master's counter may show a resynchronization a round or two later than its replica does. */
 const MAX_SAMPLES = 4;
 
-const countersOf = (answer: TrackedNodeState['answer']): SyncCounters | undefined =>
-  answer?.kind === 'data' ? answer.server.syncs : undefined;
+const countersOf = (pollResult: TrackedNodeState['pollResult']): SyncCounters | undefined =>
+  pollResult?.kind === 'data' ? pollResult.server.syncCounters : undefined;
 
-export const hasNodeRestarted = ({ answer: before }: TrackedNodeState, { answer }: NodeSnapshot): boolean =>
-  before?.kind === 'data' && answer.kind === 'data' && before.server.runId !== answer.server.runId;
+export const hasNodeRestarted = (
+  { pollResult: before }: TrackedNodeState,
+  { pollResult }: NodeSnapshot,
+): boolean =>
+  before?.kind === 'data' && pollResult.kind === 'data' && before.server.runId !== pollResult.server.runId;
 
 export function nextSyncTracking(
-  { node, snapshot, before }: NodeObservation,
-  current: Pick<TrackedNodeState, 'at' | 'role' | 'linkUp' | 'lastLinkedMasterId'>,
+  { node, snapshot, previousState: before }: NodeObservation,
+  current: Pick<TrackedNodeState, 'lastReplyAt' | 'role' | 'isLinkUp' | 'lastLinkedMasterId'>,
 ): SyncTracking {
-  const counters = countersOf(masterOf(node, snapshot)?.answer);
-  const servedSyncCount = counters ? counters.full + counters.partial : before.syncTracking.servedSyncCount;
+  const counters = countersOf(masterOf(node, snapshot)?.pollResult);
+  const servedSyncCount = counters
+    ? counters.fullSyncsServed + counters.partialSyncsServed
+    : before.syncTracking.servedSyncCount;
   const isUnchanged =
-    before.linkUp &&
+    before.isLinkUp &&
     before.lastLinkedMasterId === current.lastLinkedMasterId &&
     servedSyncCount === before.syncTracking.servedSyncCount;
-  const bytes = countersOf(node.answer)?.receivedBytes;
+  const bytes = countersOf(node.pollResult)?.receivedBytes;
   const earlierSamples = hasNodeRestarted(before, node)
-    ? [[before.at, 0] as const]
+    ? [[before.lastReplyAt, 0] as const]
     : before.syncTracking.receivedByteSamples;
-  const isOutsideResync = bytes !== undefined && (current.linkUp || current.role === 'master');
+  const isOutsideResync = bytes !== undefined && (current.isLinkUp || current.role === 'master');
   return {
     servedSyncCount,
     checkedAt:
-      before.at === 0 || (current.linkUp && !isUnchanged) ? current.at : before.syncTracking.checkedAt,
+      before.lastReplyAt === 0 || (current.isLinkUp && !isUnchanged)
+        ? current.lastReplyAt
+        : before.syncTracking.checkedAt,
     receivedByteSamples: isOutsideResync
-      ? [...earlierSamples.slice(1 - MAX_SAMPLES), [current.at, bytes]]
+      ? [...earlierSamples.slice(1 - MAX_SAMPLES), [current.lastReplyAt, bytes]]
       : earlierSamples,
   };
 }
@@ -45,17 +52,22 @@ export function nextSyncTracking(
 const SYNC_REQUEST_LINE = /^Replica \[?(\S+?)\]?:([^:\s]+) asks for synchronization$/;
 
 /** Tells from a node's counters that it has served replicas. If its log has them, their own events say more. */
-export function servedSyncEvents({ node, before, at, isAfterPollGap }: NodeStateChange): ActivityEvent[] {
-  const previous = countersOf(before.answer);
-  const current = countersOf(node.answer);
+export function servedSyncEvents({
+  node,
+  previousState: before,
+  at,
+  isAfterPollGap,
+}: NodeStateChange): ActivityEvent[] {
+  const previous = countersOf(before.pollResult);
+  const current = countersOf(node.pollResult);
   if (!previous || !current || isAfterPollGap || hasNodeRestarted(before, node)) return [];
-  const full = Math.max(0, current.full - previous.full);
-  const partial = Math.max(0, current.partial - previous.partial);
+  const full = Math.max(0, current.fullSyncsServed - previous.fullSyncsServed);
+  const partial = Math.max(0, current.partialSyncsServed - previous.partialSyncsServed);
   if (full + partial === 0) return [];
   const isLogged = (log: readonly ServerLogEntry[]): boolean =>
     log.some(
       ({ at: time = 0, message }) =>
-        time >= before.at - CLOCK_DRIFT_TOLERANCE_MS && SYNC_REQUEST_LINE.test(message),
+        time >= before.lastReplyAt - CLOCK_DRIFT_TOLERANCE_MS && SYNC_REQUEST_LINE.test(message),
     );
   return [
     {
@@ -65,7 +77,7 @@ export function servedSyncEvents({ node, before, at, isAfterPollGap }: NodeState
       what: activityEventText('served', node.name, full, partial),
       nodes: [node.id],
       subject: `served ${node.id}`,
-      state: `${current.full} ${current.partial}`,
+      state: `${current.fullSyncsServed} ${current.partialSyncsServed}`,
       failoverRole: { role: 'step', shard: node.shard ?? 0 },
       explain: async (event, { readLog }) =>
         isLogged((await readLog(node.id, isLogged)) ?? []) ? [] : [event],
@@ -90,7 +102,7 @@ const findLine = ({ lines }: SyncRequest, pattern: RegExp): RegExpExecArray | un
 /** The request that led to a replica's present link, if that is new. */
 function findLastSyncRequest(
   log: readonly ServerLogEntry[],
-  { node, snapshot, before, at }: NodeStateChange,
+  { node, snapshot, previousState: before, at }: NodeStateChange,
 ): SyncRequest | undefined {
   const requests: SyncRequest[] = [];
   let current: SyncRequest | undefined;
@@ -121,7 +133,7 @@ function findLastSyncRequest(
     : last;
 }
 
-function explainFullResync(request: SyncRequest, { name, answer }: NodeSnapshot): Text {
+function explainFullResync(request: SyncRequest, { name, pollResult }: NodeSnapshot): Text {
   if (findLine(request, /Replication ID mismatch/)) return activityEventText('otherHistory', name);
   const [, askedOffset, maxOffset] =
     findLine(request, /for second ID was (\d+), but I can reply up to (\d+)/) ?? [];
@@ -130,7 +142,7 @@ function explainFullResync(request: SyncRequest, { name, answer }: NodeSnapshot)
   if (findLine(request, /tried to PSYNC with an offset .*greater/))
     return activityEventText('aheadOfMaster', name);
   if (!findLine(request, /for lack of backlog/)) return activityEventText('noHistory');
-  const facts = answer.kind === 'data' ? answer.replication : undefined;
+  const facts = pollResult.kind === 'data' ? pollResult.replication : undefined;
   const why = activityEventText('beyondBacklog', name);
   return facts?.role === 'master'
     ? text('{0} {1}', why, activityEventText('backlogSize', formatBytes(facts.backlogSize)))
@@ -138,14 +150,14 @@ function explainFullResync(request: SyncRequest, { name, answer }: NodeSnapshot)
 }
 
 /** The line that a replica logs once its link is up. */
-export const LINK_UP_LINE = /^Successful partial resynchronization|sync: Finished with success/;
+export const LINK_UP_LOG_PATTERN = /^Successful partial resynchronization|sync: Finished with success/;
 
 /** If a replica is polled later than this after a transfer, its counter has too much else in it. */
 const MAX_MEASUREMENT_DELAY_MS = 5000;
 
 /** Nobody logs the size of a diskless transfer, so it is what the replica received between the answers around it. */
 function describeFullResync(
-  { current, isAfterPollGap }: NodeStateChange,
+  { currentState: current, isAfterPollGap }: NodeStateChange,
   request: SyncRequest,
   lines: readonly ServerLogEntry[],
 ): Text {
@@ -155,7 +167,7 @@ function describeFullResync(
   const [measuredAt = 0, bytesAfter = 0] =
     current.syncTracking.receivedByteSamples.find(([at]) => at >= request.at) ?? [];
   const wasMeasuredPromptly = lines.some(
-    ({ at = 0, message }) => LINK_UP_LINE.test(message) && measuredAt - at <= MAX_MEASUREMENT_DELAY_MS,
+    ({ at = 0, message }) => LINK_UP_LOG_PATTERN.test(message) && measuredAt - at <= MAX_MEASUREMENT_DELAY_MS,
   );
   return bytesBefore !== undefined && bytesAfter > bytesBefore && wasMeasuredPromptly && !isAfterPollGap
     ? activityEventText('fullResyncOfAbout', formatBytes(bytesAfter - bytesBefore))
@@ -183,7 +195,8 @@ export const createResyncExplainer =
       lines.filter(({ at = 0 }) => at >= request.at - CLOCK_DRIFT_TOLERANCE_MS);
     const linkedAt = (lines: readonly ServerLogEntry[]): number | undefined =>
       linesSinceRequest(lines).findLast(
-        ({ at = 0, message }) => at <= change.at + CLOCK_DRIFT_TOLERANCE_MS && LINK_UP_LINE.test(message),
+        ({ at = 0, message }) =>
+          at <= change.at + CLOCK_DRIFT_TOLERANCE_MS && LINK_UP_LOG_PATTERN.test(message),
       )?.at;
     const replicaLines = linesSinceRequest(
       await readLog(change.node.id, (lines) => linkedAt(lines) !== undefined),

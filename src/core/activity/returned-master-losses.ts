@@ -33,12 +33,12 @@ export async function lossOfReturnedMaster(
   topology: TopologySnapshot,
   returnedMaster: ReturnedMaster,
 ): Promise<DataLoss | undefined> {
-  const { node, heir, stream, startedAt, demotedAt } = returnedMaster;
+  const { node, successor, interimReplicationId: stream, startedAt, demotedAt } = returnedMaster;
   const server = topology.nodes.find(({ id }) => id === node);
   const writes =
     server && isRunningOrPaused(server) ? await tryCountWrites(source, server, returnedMaster) : 'forgotten';
   if (writes === 'askLater') return undefined;
-  const loss = { kind: 'discarded', node, heir, stream, at: demotedAt } as const;
+  const loss = { kind: 'discarded', node, heir: successor, stream, at: demotedAt } as const;
   if (writes !== 'forgotten' && writes.most !== 0) return { ...loss, writes };
   if (demotedAt - startedAt < SENTINEL_DEMOTION_DELAY_MS) return undefined;
   // The proof is entered too, because a later process may find that the server has forgotten it.
@@ -64,7 +64,7 @@ async function tryCountWrites(
 async function countWritesSinceRestart(
   source: LossSearchSource,
   { id }: NodeSnapshot,
-  { startedAt, hasSameCopy }: ReturnedMaster,
+  { startedAt, hasSameDataSinceDemotion: hasSameCopy }: ReturnedMaster,
 ): Promise<WriteCount | NoCountReason> {
   const connection = await source.connectionTo?.(id);
   const target = source.targetTo?.(id);

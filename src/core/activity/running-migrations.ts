@@ -15,14 +15,14 @@ export interface MigrationControl {
   assertLockHeld(): Promise<void>;
   /** Aborted when the migration is to end with no slot left open. */
   readonly signal: AbortSignal;
-  readonly paused: boolean;
+  readonly isPaused: boolean;
 }
 
 interface RunningMigration {
   progress: MigrationProgress | undefined;
   readonly abortController: AbortController;
   /** Set while it is paused, and resolved when the pause ends. */
-  pause?: PromiseWithResolvers<void> | undefined;
+  pauseResolvers?: PromiseWithResolvers<void> | undefined;
 }
 
 /**
@@ -78,13 +78,13 @@ export class MigrationRegistry {
     if (signal.aborted) cancel();
     const control: MigrationControl = {
       async waitToContinue() {
-        if (migration.pause) await migration.pause.promise;
+        if (migration.pauseResolvers) await migration.pauseResolvers.promise;
         await assertLockHeld();
       },
       assertLockHeld,
       signal: migration.abortController.signal,
-      get paused() {
-        return migration.pause !== undefined;
+      get isPaused() {
+        return migration.pauseResolvers !== undefined;
       },
     };
     try {
@@ -103,13 +103,13 @@ export class MigrationRegistry {
   pause(topologyId: string): void {
     const migration = this.#running.get(topologyId);
     if (!migration || migration.abortController.signal.aborted) return;
-    migration.pause ??= Promise.withResolvers();
+    migration.pauseResolvers ??= Promise.withResolvers();
     this.#setState(topologyId, migration, 'paused');
   }
 
   continue(topologyId: string): void {
     const migration = this.#running.get(topologyId);
-    if (!migration?.pause) return;
+    if (!migration?.pauseResolvers) return;
     this.#endPause(migration);
     this.#setState(topologyId, migration, 'running');
   }
@@ -124,8 +124,8 @@ export class MigrationRegistry {
   }
 
   #endPause(migration: RunningMigration): void {
-    migration.pause?.resolve();
-    migration.pause = undefined;
+    migration.pauseResolvers?.resolve();
+    migration.pauseResolvers = undefined;
   }
 
   #setState(topologyId: string, migration: RunningMigration, state: MigrationProgress['state']): void {

@@ -1,6 +1,6 @@
-import { hasDownFlag } from '../model/answers/peer-reports';
 import { formatBytes, formatDuration } from '../model/format';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
+import { hasDownFlag } from '../model/poll-results/peer-reports';
 import { majorityOf } from '../model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
@@ -43,9 +43,9 @@ export const createVoteCountExplainer =
   (sentinel: NodeSnapshot, masterNameIfLost?: string): EventExplainer =>
   async (event, { readLog }) => {
     const [view] = sentinelViewsOf(sentinel);
-    if (!view || sentinel.answer.kind !== 'sentinel') return [event];
+    if (!view || sentinel.pollResult.kind !== 'sentinel') return [event];
     const log = (await readLog(sentinel.id)) ?? [];
-    const votes = countVotesInLog(log, event, sentinel.answer.myId, view.masterName);
+    const votes = countVotesInLog(log, event, sentinel.pollResult.myId, view.masterName);
     if (votes === 'none') return [{ ...event, details: [activityEventText('noElection')] }];
     const voters = view.otherSentinels.length + 1;
     const neededVotes = Math.max(majorityOf(voters), view.quorum);
@@ -95,8 +95,8 @@ function describeReplicaChoice(
   at: number,
 ): Pick<ActivityEvent, 'what' | 'details'> | undefined {
   const sentinel = snapshot.nodes.find(({ id }) => id === sentinelId);
-  if (sentinel?.answer.kind !== 'sentinel') return undefined;
-  const askedAt = sentinel.answer.at - sentinel.answer.tookMs;
+  if (sentinel?.pollResult.kind !== 'sentinel') return undefined;
+  const askedAt = sentinel.pollResult.at - sentinel.pollResult.tookMs;
   const replicas = sentinelViewsOf(sentinel)[0]?.replicas ?? [];
   const nodeOf = ({ ip, port }: SentinelReplica): NodeSnapshot | undefined => findNodeAt(snapshot, ip, port);
   const nameOf = (one: SentinelReplica): string => nodeOf(one)?.name ?? `${one.ip}:${one.port}`;
@@ -126,9 +126,9 @@ function describeReplicaChoice(
   // It chooses by the offsets that it last read, which may be seconds old, and may read them anew at any moment.
   const isOffsetFromTimeOfChoice = (replica: SentinelReplica): boolean => {
     if (askedAt >= at) return askedAt - (replica.infoAgeMs ?? 0) <= at;
-    const { answer } = nodeOf(replica) ?? {};
-    const facts = answer?.kind === 'data' ? answer.replication : undefined;
-    return facts?.role === 'replica' && facts.link === 'down' && facts.offset === replica.offset;
+    const { pollResult } = nodeOf(replica) ?? {};
+    const facts = pollResult?.kind === 'data' ? pollResult.replication : undefined;
+    return facts?.role === 'replica' && facts.linkStatus === 'down' && facts.offset === replica.offset;
   };
   if (!isOffsetFromTimeOfChoice(winner) || !isOffsetFromTimeOfChoice(runnerUp)) return undefined;
   return winner.offset === runnerUp.offset

@@ -50,7 +50,10 @@ export function sentinelActivityEvent(
   return serverEvent ?? specialFormatEvent(context) ?? verbatimEvent(context);
 }
 
-function instanceEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
+function instanceEvent(
+  context: SentinelMessageContext,
+  instance: SentinelInstance,
+): ActivityEvent | undefined {
   const { message, snapshot, sentinel } = context;
   const { node, name, nodes } = resolveInstance(snapshot, instance);
   const eventBySentinel = (
@@ -99,7 +102,7 @@ function instanceEvent(context: MessageContext, instance: SentinelInstance): Act
   }
 }
 
-function describeDown({ sentinel }: MessageContext, name: string) {
+function describeDown({ sentinel }: SentinelMessageContext, name: string) {
   const [view] = sentinelViewsOf(sentinel);
   return view
     ? activityEventText('downAfter', name, view.downAfterMs / 1000)
@@ -107,7 +110,7 @@ function describeDown({ sentinel }: MessageContext, name: string) {
 }
 
 /** For the messages that have a format of their own. */
-function specialFormatEvent(context: MessageContext): ActivityEvent | undefined {
+function specialFormatEvent(context: SentinelMessageContext): ActivityEvent | undefined {
   const sentinelName = context.sentinel.name;
   const { event } = context.message;
   if (event === '+switch-master') return switchMasterEvent(context);
@@ -126,7 +129,7 @@ function specialFormatEvent(context: MessageContext): ActivityEvent | undefined 
 }
 
 /** A message that we have no text for, quoted. */
-function verbatimEvent(context: MessageContext): ActivityEvent {
+function verbatimEvent(context: SentinelMessageContext): ActivityEvent {
   const { event } = context.message;
   const payload = maskSecrets(context.message.payload);
   return sentinelEvent(context, `said ${event}`, payload, text('{0} {1}', event, payload), {
@@ -142,13 +145,16 @@ const STEP_ROLE: FailoverEventRole = { role: 'step', shard: SENTINEL_SHARD };
 const END_ROLE: FailoverEventRole = { role: 'end', shard: SENTINEL_SHARD };
 
 /** Turns a message about a step of a failover into an activity event; undefined for all others. */
-function failoverEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
+function failoverEvent(
+  context: SentinelMessageContext,
+  instance: SentinelInstance,
+): ActivityEvent | undefined {
   const { message, snapshot, sentinel } = context;
-  const { event, rest } = message;
+  const { event, trailingText: rest } = message;
   const sentinelName = sentinel.name;
   const { node, name, nodes } = resolveInstance(snapshot, instance);
   const id = node?.id ?? name;
-  const beginRole: FailoverEventRole = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
+  const beginRole: FailoverEventRole = { role: 'begin', shard: SENTINEL_SHARD, oldMaster: node?.id };
   const stateEvent = (what: Text, overrides?: Partial<ActivityEvent>) =>
     sentinelEvent(context, 'state', event, what, { ...overrides, failoverRole: STEP_ROLE });
   switch (event) {
@@ -193,7 +199,7 @@ function failoverEvent(context: MessageContext, instance: SentinelInstance): Act
         role: 'promotion',
         shard: SENTINEL_SHARD,
         node: id,
-        old: undefined,
+        oldMaster: undefined,
       };
       const what = activityEventText('isMaster', name);
       return sentinelEvent(context, `role ${id}`, 'master', what, { nodes, severity: 'good', failoverRole });
@@ -225,7 +231,7 @@ function failoverEvent(context: MessageContext, instance: SentinelInstance): Act
   }
 }
 
-function abortEvent(context: MessageContext, name: string): ActivityEvent {
+function abortEvent(context: SentinelMessageContext, name: string): ActivityEvent {
   const reasons: Readonly<Record<string, Text>> = {
     '-failover-abort-not-elected': activityEventText('notElected'),
     '-failover-abort-no-good-slave': activityEventText('noGoodReplica'),
@@ -245,10 +251,12 @@ function abortEvent(context: MessageContext, name: string): ActivityEvent {
   });
 }
 
-function voteEvent(context: MessageContext): ActivityEvent {
+function voteEvent(context: SentinelMessageContext): ActivityEvent {
   const { payload } = context.message;
   const [runId = '', epoch = ''] = payload.split(' ');
-  const leader = context.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
+  const leader = context.snapshot.nodes.find(
+    (n) => n.pollResult.kind === 'sentinel' && n.pollResult.myId === runId,
+  );
   const what = activityEventText('voted', leader?.name ?? runId.slice(0, 8), epoch);
   return sentinelEvent(context, 'vote', payload, what, {
     reportedBy: context.sentinel.name,
@@ -256,7 +264,7 @@ function voteEvent(context: MessageContext): ActivityEvent {
   });
 }
 
-function switchMasterEvent(context: MessageContext): ActivityEvent | undefined {
+function switchMasterEvent(context: SentinelMessageContext): ActivityEvent | undefined {
   const change = parseSwitchMaster(context.message.payload);
   if (!change) return undefined;
   const { name, nodes } = resolveInstance(context.snapshot, change.now);
@@ -269,7 +277,7 @@ function switchMasterEvent(context: MessageContext): ActivityEvent | undefined {
 }
 
 /** A message with everything needed to describe it. */
-interface MessageContext {
+interface SentinelMessageContext {
   readonly message: SentinelMessage;
   readonly snapshot: TopologySnapshot;
   readonly sentinel: NodeSnapshot;
@@ -278,7 +286,7 @@ interface MessageContext {
 }
 
 function sentinelEvent(
-  { snapshot, sentinel, at }: MessageContext,
+  { snapshot, sentinel, at }: SentinelMessageContext,
   subject: string,
   state: string,
   what: ActivityEvent['what'],
@@ -314,7 +322,7 @@ interface SentinelMessage {
   /** Name of the master it relates to; undefined if none is given. */
   readonly masterName: string | undefined;
   /** Text after the instance, such as "#quorum 2/2". */
-  readonly rest: string;
+  readonly trailingText: string;
 }
 
 const INSTANCE_PAYLOAD = /^(master|slave|sentinel) (\S+) (\S+) (\d+)(?: @ (\S+) \S+ \d+)?(?: (.*))?$/;
@@ -325,7 +333,13 @@ export function parseSentinelMessage(event: string, payload: string): SentinelMe
   const instance = kind
     ? { kind: kind as SentinelInstance['kind'], name, ip, port: Number(port) }
     : undefined;
-  return { event, payload, instance, masterName: master ?? (kind === 'master' ? name : undefined), rest };
+  return {
+    event,
+    payload,
+    instance,
+    masterName: master ?? (kind === 'master' ? name : undefined),
+    trailingText: rest,
+  };
 }
 
 /** Parses `+switch-master NAME oldip oldport newip newport`; undefined if the format differs. */

@@ -25,15 +25,15 @@ export class SentinelSubscriptions {
     const wantedTargets = new Map<string, ServerTarget>();
     for (const topology of this.source.store.topologies) {
       if (topology.shape !== 'sentinel' || !this.source.isViewed(topology.id)) continue;
-      for (const { id, intended, container, answer } of topology.nodes) {
-        const isUp = container ? container.state === 'running' : answer.kind === 'sentinel';
+      for (const { id, intendedRole: intended, container, pollResult } of topology.nodes) {
+        const isUp = container ? container.state === 'running' : pollResult.kind === 'sentinel';
         if (intended !== 'sentinel' || !isUp) continue;
         const target = this.source.targetTo(id);
         if (target) wantedTargets.set(id, target);
       }
     }
     for (const [id, { key, watch }] of this.#watches) {
-      if (wantedTargets.get(id)?.key === key) continue;
+      if (wantedTargets.get(id)?.routesKey === key) continue;
       watch.dispose();
       this.#watches.delete(id);
     }
@@ -44,7 +44,7 @@ export class SentinelSubscriptions {
         onMessage: (channel, payload) => this.onMessage(id, channel, payload, since),
         onError: (error) => this.source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
       });
-      this.#watches.set(id, { key: target.key, watch });
+      this.#watches.set(id, { key: target.routesKey, watch });
     }
   }
 

@@ -15,7 +15,7 @@ interface ModemOptions extends Dockerode.DockerOptions {
 
 /** Creates an engine for the endpoint. Nothing connects until the first request. */
 export function createEngineClient(endpoint: EngineEndpoint): Engine {
-  const { host, members } = endpoint;
+  const { host, swarmCandidates: members } = endpoint;
   if (members) {
     const [first, ...others] = members;
     return new SwarmEngine(endpoint, [createEngineClient(first), ...others.map(createEngineClient)]);
@@ -46,15 +46,15 @@ export function pingEngine(engine: Engine, signal?: AbortSignal): Promise<Engine
   const queryVersion = async (abortSignal: AbortSignal): Promise<EngineVersion> => {
     await engine.ping(abortSignal);
     const response = await version({ abortSignal });
-    if (response.Os === 'windows' && !engine.endpoint.members)
+    if (response.Os === 'windows' && !engine.endpoint.swarmCandidates)
       throw new WindowsContainersFailure(engine.name);
     const isDocker =
-      !engine.endpoint.members && response.Components?.some(({ Name }) => Name === 'docker-init');
+      !engine.endpoint.swarmCandidates && response.Components?.some(({ Name }) => Name === 'docker-init');
     engine.dockerVersion = (isDocker && Number.parseFloat(response.Version)) || undefined;
     return { version: response.Version, apiVersion: response.ApiVersion, os: response.Os };
   };
   // A local engine that is not running refuses the connection at once, so only one that has accepted it is waited for.
-  const timeoutMs = engine.local ? timeLimits.engineWaking : timeLimits.engineCheck;
+  const timeoutMs = engine.isLocal ? timeLimits.engineWaking : timeLimits.engineCheck;
   return requestEngine(engine, engineNotRespondingText(engine), queryVersion, { signal, timeoutMs });
 }
 

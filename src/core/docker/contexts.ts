@@ -17,10 +17,10 @@ export interface DockerContext {
   readonly host: string;
   readonly description: string;
   /** Whether `docker` uses this context by default in the current environment. */
-  readonly current: boolean;
+  readonly isCurrent: boolean;
 }
 
-interface StoredContext extends Omit<DockerContext, 'current'> {
+interface StoredContext extends Omit<DockerContext, 'isCurrent'> {
   readonly id: string;
   readonly skipVerify: boolean;
 }
@@ -36,7 +36,7 @@ export async function listDockerContexts(env: NodeJS.ProcessEnv, home: string): 
     name,
     host,
     description,
-    current: name === current,
+    isCurrent: name === current,
   }));
 }
 

@@ -26,7 +26,7 @@ export interface EngineEndpoint {
   /** `built-in`: the user's own built-in engine, which may have to be started first. */
   readonly source: EndpointSource;
   /** For a Swarm: the engines that may belong to it. The first one certainly does. */
-  readonly members?: readonly [EngineEndpoint, ...EngineEndpoint[]];
+  readonly swarmCandidates?: readonly [EngineEndpoint, ...EngineEndpoint[]];
 }
 
 /** The value of the extension's setting that selects the built-in engine. */
@@ -87,7 +87,7 @@ async function resolveSwarmEndpoint(setting: string, input: EngineEndpointInput)
   const others = endpoints.filter((one) => one.id !== first.id);
   const id = `${SWARM_PREFIX}${first.id}`;
   const name = `${SWARM_PREFIX}${first.name}`;
-  return { id, name, host: first.host, source: 'setting', members: [first, ...others] };
+  return { id, name, host: first.host, source: 'setting', swarmCandidates: [first, ...others] };
 }
 
 const builtInHost = (env: NodeJS.ProcessEnv, home: string): string =>
@@ -137,8 +137,10 @@ export function isSameEngineEndpoint(a: EngineEndpoint, b: EngineEndpoint): bool
     a.id === b.id &&
     a.name === b.name &&
     a.tls?.skipVerify === b.tls?.skipVerify &&
-    a.members?.length === b.members?.length &&
-    (a.members ?? []).every((member, i) => isSameEngineEndpoint(member, b.members?.[i] ?? member)) &&
+    a.swarmCandidates?.length === b.swarmCandidates?.length &&
+    (a.swarmCandidates ?? []).every((member, i) =>
+      isSameEngineEndpoint(member, b.swarmCandidates?.[i] ?? member),
+    ) &&
     TLS_FILE_KEYS.every((file) => (a.tls?.[file]?.toString() ?? '') === (b.tls?.[file]?.toString() ?? ''))
   );
 }

@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import type Dockerode from 'dockerode';
 import { Cancelled, Failure, throwIfCancelled } from '../model/failure';
 import type { SwarmMachineInfo } from '../model/machines';
-import type { AbsentMachine } from '../model/snapshot';
+import type { UnreachableMachine } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
 import { startTimeout, timeLimits } from '../time-limits';
@@ -149,7 +149,7 @@ export class Engine {
      * Whether the engine runs on this machine. If so, its ports are this machine's, and on Linux its containers'
      * addresses may be reachable.
      */
-    readonly local: boolean,
+    readonly isLocal: boolean,
     readonly connections: EngineAgent,
   ) {
     this.id = endpoint.id;
@@ -157,12 +157,12 @@ export class Engine {
   }
 
   /** The engines that it consists of: those of a Swarm's machines, or only itself. */
-  get members(): readonly Engine[] {
+  get memberEngines(): readonly Engine[] {
     return [this];
   }
 
   protected readonly machinesChanged = new Emitter();
-  /** Called when machines that were away when we connected are known to be down, or are back: see {@link members}. */
+  /** Called when machines that were away when we connected are known to be down, or are back: see {@link memberEngines}. */
   readonly onMachinesChange = this.machinesChanged.subscribe;
 
   /** Where other machines reach published ports: of a Swarm, also the addresses of its machines. */
@@ -171,12 +171,12 @@ export class Engine {
   }
 
   /** The names of a Swarm's machines that respond; empty if this engine is not a Swarm. */
-  get machines(): readonly string[] {
+  get respondingMachineNames(): readonly string[] {
     return [];
   }
 
   /** The other machines of that Swarm. */
-  get absentMachines(): readonly AbsentMachine[] {
+  get unreachableMachines(): readonly UnreachableMachine[] {
     return [];
   }
 

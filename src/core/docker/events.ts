@@ -10,7 +10,7 @@ import { CHANGE_NOTE_VOLUME_PREFIX } from './records/change-notes';
 import { PARTITION_VOLUME_PREFIX } from './records/partition-records';
 import { RESTORE_VOLUME_PREFIX } from './records/restore-records';
 
-interface EventHandlers {
+interface EngineEventHandlers {
   onEvent(event: EngineEvent): void;
   /** Called after each (re)connect, and after other changes that `onEvent` does not report. List everything now. */
   onConnected(): void;
@@ -46,7 +46,7 @@ const MAX_RECENT_EVENTS = 64;
  */
 export function watchEngineEvents(
   engine: Engine,
-  handlers: EventHandlers,
+  handlers: EngineEventHandlers,
   options: EventOptions = {},
 ): { dispose(): void } {
   const abortController = new AbortController();
@@ -62,16 +62,16 @@ export function watchEngineEvents(
     const onError = (error: unknown): void => {
       const wasConnected = !disconnectedMembers.has(member);
       disconnectedMembers.add(member);
-      if (disconnectedMembers.size === engine.members.length) handlers.onError(error);
+      if (disconnectedMembers.size === engine.memberEngines.length) handlers.onError(error);
       // The other machines of a Swarm go on, and the list shows which one does not respond.
       else if (wasConnected) handlers.onConnected();
     };
     void pingPeriodically(member, options.pings ?? DEFAULT_PINGS, abortController.signal);
     void followEvents(member, { ...handlers, onConnected, onError }, options, abortController.signal);
   };
-  engine.members.forEach(watchMember);
+  engine.memberEngines.forEach(watchMember);
   const unsubscribe = engine.onMachinesChange(() => {
-    engine.members.forEach(watchMember);
+    engine.memberEngines.forEach(watchMember);
     handlers.onConnected();
   });
   return {
@@ -85,7 +85,7 @@ export function watchEngineEvents(
 /** Reports the events of a single engine until the signal is aborted. */
 function followEvents(
   engine: Engine,
-  handlers: EventHandlers,
+  handlers: EngineEventHandlers,
   { includeForeignContainers }: EventOptions,
   signal: AbortSignal,
 ): Promise<void> {
@@ -101,7 +101,7 @@ function followEvents(
     if (isVolumeCreateEvent(line, LEASE_VOLUME_PREFIX)) handlers.onLeaseVolumeCreated?.();
     const parsed = parseEngineEvent(line);
     if (!parsed) return;
-    const { event, kind, seconds, key } = parsed;
+    const { event, kind, unixSeconds: seconds, deduplicationKey: key } = parsed;
     // In seconds with a fraction, as the engine expects for `since`. That bound is inclusive, so recent events are
     // remembered.
     since = seconds;
@@ -200,9 +200,9 @@ interface ParsedEvent {
   readonly event: EngineEvent;
   readonly kind: 'container' | 'network';
   /** Seconds since 1970, with a fraction. */
-  readonly seconds: number;
+  readonly unixSeconds: number;
   /** Identical if the same event is reported twice. */
-  readonly key: string;
+  readonly deduplicationKey: string;
 }
 
 /** Reads a message from the event stream, or returns undefined for unknown ones. Never throws. */
@@ -220,8 +220,8 @@ export function parseEngineEvent(line: unknown): ParsedEvent | undefined {
   const { [LABEL.topology]: topology, [LABEL.node]: node } = attributes;
   return {
     kind,
-    seconds: nanoseconds / 1e9,
-    key: `${nanoseconds} ${action} ${containerId}`,
+    unixSeconds: nanoseconds / 1e9,
+    deduplicationKey: `${nanoseconds} ${action} ${containerId}`,
     event: {
       action: kind === 'network' ? `network ${action}` : action,
       containerId,

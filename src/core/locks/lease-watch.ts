@@ -2,7 +2,7 @@ import { hasVolumeCreatorExited } from '../docker/holder-process';
 import { LABEL } from '../stored/labels';
 import type { VolumeRow } from '../stored/node-volumes';
 import { timeLimits } from '../time-limits';
-import { holdsWorkLease } from './work-lease';
+import { holdsOperationLease } from './operation-lease';
 
 /** `unsure`: the lease is recent, but has not been seen to be renewed. Watching it for some seconds decides. */
 export type LeaseHolderState = 'alive' | 'unsure' | 'gone';
@@ -65,7 +65,7 @@ export class LeaseWatcher {
 
   /** The holder's state at the last observation. A suspended holder counts as gone. */
   holderStateOf(name: string): LeaseHolderState {
-    if (holdsWorkLease(name)) return 'alive';
+    if (holdsOperationLease(name)) return 'alive';
     const lease = this.#leases.get(name);
     if (!lease || this.#leasesOfEndedProcesses.has(name)) return 'gone';
     if (lease.renewedAfter !== undefined && this.#observedAt - lease.renewedAfter < timeLimits.lease)

@@ -32,7 +32,7 @@ const CONTENTION_CHECK_INTERVAL_MS = 100;
 const MAX_RENEW_ATTEMPTS = 3;
 
 /** Another process holds the lease. */
-export class LeaseTaken extends Error {
+export class LeaseTakenError extends Error {
   override readonly name = 'LeaseTaken';
   /** @param holderDescription how the other process describes itself */
   constructor(readonly holder: string) {
@@ -41,7 +41,7 @@ export class LeaseTaken extends Error {
 }
 
 /** The lease was released, or taken over because its holder had been suspended. */
-export class LeaseLost extends Error {
+export class LeaseLostError extends Error {
   override readonly name = 'LeaseLost';
   constructor() {
     super('the lease is lost');
@@ -111,7 +111,7 @@ async function waitUntilHolderDead(
     throwIfCancelled(signal);
     const currentVolumes = await listLeaseVolumes(engine, name, signal);
     if (joinSortedNames(currentVolumes) !== initialNames)
-      throw new LeaseTaken(holderDescriptionOf(currentVolumes) || holderDescriptionOf(existingVolumes));
+      throw new LeaseTakenError(holderDescriptionOf(currentVolumes) || holderDescriptionOf(existingVolumes));
     if (currentVolumes.every(hasVolumeCreatorExited)) return;
   }
 }
@@ -170,7 +170,7 @@ class Lease {
       if (rivalVolumes.length === 0) break;
       const mustYield = rivalVolumes.some((volume) => volume.name < createdVolume);
       if (mustYield || check === MAX_CONTENTION_CHECKS)
-        throw new LeaseTaken(holderDescriptionOf(rivalVolumes));
+        throw new LeaseTakenError(holderDescriptionOf(rivalVolumes));
       await sleep(CONTENTION_CHECK_INTERVAL_MS);
     }
     this.#lastConfirmedVolume = createdVolume;
@@ -185,7 +185,7 @@ class Lease {
    */
   async assertHeld(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
-      if (this.#hasEnded) throw new LeaseLost();
+      if (this.#hasEnded) throw new LeaseLostError();
       if (this.#renewedAt && elapsedSince(this.#renewedAt) < MAX_RENEWAL_AGE_MS) return;
       if (attempt > MAX_RENEW_ATTEMPTS)
         throw new Failure(text('The Docker engine {0} is responding too slowly', this.engine.name), {
@@ -236,7 +236,7 @@ class Lease {
     if (!isUnchallenged && !existingVolumes.some((volume) => volume.name === this.#lastConfirmedVolume)) {
       this.#end();
       await this.#removeOldVolumes(0);
-      throw new LeaseLost();
+      throw new LeaseLostError();
     }
     this.#lastConfirmedVolume = newVolume;
     this.#renewedAt = startedAt;

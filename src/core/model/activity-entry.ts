@@ -1,6 +1,6 @@
 import type { DataLoss } from './losses/data-loss';
 import type { DrillReport } from './observed/drill-report';
-import type { ProgramsReport } from './observed/program-impact';
+import type { ClientImpactReport } from './observed/program-impact';
 import type { SlotMove } from './slots/migration-progress';
 import type { Text } from './text';
 
@@ -53,7 +53,7 @@ export interface ActivityEntry {
   /** What a failure drill measured, if the entry is about one. */
   readonly drill?: DrillReport;
   /** The impact of an event on the user's programs, if the entry is about that. */
-  readonly programs?: ProgramsReport;
+  readonly programs?: ClientImpactReport;
   /** The slots that a migration has moved, so that they can be moved back. */
   readonly moves?: readonly SlotMove[];
 }
@@ -64,7 +64,7 @@ export const activitySortTimeOf = ({ at, resultAt }: ActivityEntry): number => r
 /** An incremental update for a view of an activity log. */
 export interface ActivityLogChange {
   /** New entries, and existing ones (by id) whose content changed. */
-  readonly changed: readonly ActivityEntry[];
+  readonly changedEntries: readonly ActivityEntry[];
   /** Ids of entries that were merged into others or have expired. */
-  readonly removed: readonly string[];
+  readonly removedIds: readonly string[];
 }

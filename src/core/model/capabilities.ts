@@ -29,9 +29,12 @@ export const areAllNodesStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): 
   nodes.length > 0 && nodes.every((node) => containerCapabilities(node).includes('startable'));
 
 /** The nodes that starting a whole topology starts: those that are stopped, and those that have to be rebuilt. */
-export const startableNodes = ({ nodes, missing }: TopologySnapshot): NodeSnapshot[] => [
+export const startableNodes = ({ nodes, missingParts: missing }: TopologySnapshot): NodeSnapshot[] => [
   ...nodes.filter(
-    (node) => missing?.holder || missing?.network || containerCapabilities(node).includes('startable'),
+    (node) =>
+      missing?.isNetworkHolderMissing ||
+      missing?.isNetworkMissing ||
+      containerCapabilities(node).includes('startable'),
   ),
   ...(missing?.nodes ?? []),
 ];
@@ -56,7 +59,7 @@ export type DisplayRole = 'master' | 'replica' | 'sentinel';
 
 /** The role to show for a node outside the structure of its topology. */
 export const displayRoleOf = (node: NodeSnapshot): DisplayRole =>
-  node.intended === 'sentinel' ? 'sentinel' : (observedRole(node) ?? 'replica');
+  node.intendedRole === 'sentinel' ? 'sentinel' : (observedRole(node) ?? 'replica');
 
 /** The node's current capabilities, as the context values that its menus' `when` clauses match. */
 export function nodeCapabilities(
@@ -196,15 +199,16 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
     topology.shape === 'cluster' &&
     containerCapabilitySet.has('reachable')
   ) {
-    if (!topology.manual?.hiddenFindings) capabilities.push('movable');
+    if (!topology.manualMode?.findingsObstacle) capabilities.push('movable');
     // No single address leads to the ports of several machines.
     const machines = new Set(topology.nodes.map(({ container }) => container?.machine));
     if (machines.size === 1) capabilities.push('announceable');
   }
-  if (openSlots(topology).length > 0 && !topology.manual?.hiddenFindings) capabilities.push('unfinished');
+  if (openSlots(topology).length > 0 && !topology.manualMode?.findingsObstacle)
+    capabilities.push('unfinished');
   if (containerCapabilitySet.has('reachable')) capabilities.push(...additionCapabilities(topology));
   if (startableNodes(topology).length > 0) capabilities.push('startableAll');
-  if (topology.partition ?? topology.unhealed) capabilities.push('healable');
+  if (topology.partition ?? topology.unhealedPartition) capabilities.push('healable');
   if (containerCapabilitySet.has('stoppable')) capabilities.push('stoppableAll');
   return withoutCapabilitiesRefusedInPartition(capabilities, topology);
 }

@@ -22,7 +22,7 @@ export type QuotedReply = string | number | null | { readonly error: string } | 
 export const findingToFailedCheck = ({ what, evidence }: Finding): ReadinessCheck => ({
   what,
   outcome: 'failed',
-  evidence: evidence.map(({ node, words }) => `${node}: ${words}`),
+  evidence: evidence.map(({ node, content: words }) => `${node}: ${words}`),
 });
 
 /** @throws Failure for the first failed check, with its evidence */

@@ -1,17 +1,17 @@
-import { peerReportOn } from './answers/peer-reports';
+import { peerReportOn } from './poll-results/peer-reports';
 import type { SlotRange } from './slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { memoizeByObject } from './util/collections';
 
 /** What a cluster node reported about its cluster in the last round. */
-export const clusterViewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
-  answer.kind === 'data' ? answer.cluster : undefined;
+export const clusterViewOf = ({ pollResult }: NodeSnapshot): ClusterView | undefined =>
+  pollResult.kind === 'data' ? pollResult.cluster : undefined;
 
 export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterViewOf(node)?.state === 'fail';
 
 /** The line of CLUSTER NODES in which a node describes itself. */
-export function myselfEntryOf({ answer }: NodeSnapshot): ClusterPeer | undefined {
-  return answer.kind === 'data' && answer.cluster ? findMyselfEntry(answer.cluster) : undefined;
+export function myselfEntryOf({ pollResult }: NodeSnapshot): ClusterPeer | undefined {
+  return pollResult.kind === 'data' && pollResult.cluster ? findMyselfEntry(pollResult.cluster) : undefined;
 }
 
 const findMyselfEntry = memoizeByObject((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
@@ -25,7 +25,7 @@ export function claimedSlotsOf(node: NodeSnapshot): readonly SlotRange[] {
  * The slots of a master that we did not poll, according to a node that is connected to it. Undefined for every other
  * node.
  */
-export function slotsReportedByPeer(
+export function slotsAccordingToPeers(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
 ): readonly SlotRange[] | undefined {
@@ -34,8 +34,10 @@ export function slotsReportedByPeer(
 }
 
 /** Whether a node is a master that we cannot ask, but that others are connected to. */
-export const isMasterReportedByPeer = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
-  node !== undefined && slotsReportedByPeer(node, snapshot) !== undefined;
+export const isMasterAccordingToPeers = (
+  node: NodeSnapshot | undefined,
+  snapshot: TopologySnapshot,
+): boolean => node !== undefined && slotsAccordingToPeers(node, snapshot) !== undefined;
 
 /** A cluster node's view by node id. Cached, so that 100 views of 100 nodes are not indexed again every second. */
 export const peersById = memoizeByObject(

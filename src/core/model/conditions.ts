@@ -4,12 +4,12 @@
  * which are checked again under the lock.
  */
 
-import { isLoadingData } from './answers/node-answers';
 import { areAllNodesStopped } from './capabilities';
 import { Failure, type FailureRemedy } from './failure';
 import { describeMissingParts } from './health/describe-missing';
 import { isStoppedExitStatus } from './health/node-health';
-import { type ActionObstacle, awaitsManualWiring } from './manual-mode';
+import { type ActionObstacle, awaitsManualSetup } from './manual-mode';
+import { isLoadingData } from './poll-results/poll-results';
 import { SLOT_COUNT } from './slot-ranges';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
@@ -55,9 +55,9 @@ interface TopologyCondition {
   readonly next?: Text;
   readonly remedy?: FailureRemedy;
   /** The actions that cannot work in this state. */
-  readonly refuses?: readonly GuardedTopologyAction[];
+  readonly refusedActions?: readonly GuardedTopologyAction[];
   /** The actions that are tried after a warning, because they may fail, or their result would mislead. */
-  readonly warns?: readonly GuardedTopologyAction[];
+  readonly actionsWithWarning?: readonly GuardedTopologyAction[];
   /** Set if a repair may leave this state as it is. Its result then says so, after the outcome. */
   readonly mayRemainAfterRepair?: true;
 }
@@ -95,9 +95,9 @@ const ACTIONS_USING_DATA: readonly GuardedTopologyAction[] = [
   'export',
 ];
 
-const OPEN_SLOT_RESTRICTIONS: Pick<TopologyCondition, 'refuses' | 'warns'> = {
-  refuses: ['moveSlots', 'restore', 'partition'],
-  warns: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
+const OPEN_SLOT_RESTRICTIONS: Pick<TopologyCondition, 'refusedActions' | 'actionsWithWarning'> = {
+  refusedActions: ['moveSlots', 'restore', 'partition'],
+  actionsWithWarning: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
 };
 
 const hasNoContainers = ({ origin, state, nodes }: TopologySnapshot): boolean =>
@@ -106,15 +106,15 @@ const hasNoContainers = ({ origin, state, nodes }: TopologySnapshot): boolean =>
 const isUnfinished = ({ state, nodes }: TopologySnapshot): boolean =>
   (state === 'incomplete' || state === 'partial') && nodes.length > 0;
 
-const hasFewerNodesThanSpec = ({ spec, nodes, missing }: TopologySnapshot): boolean =>
+const hasFewerNodesThanSpec = ({ spec, nodes, missingParts: missing }: TopologySnapshot): boolean =>
   spec !== undefined && nodes.length + (missing?.nodes.length ?? 0) < nodeCount(spec);
 
 /** Whether some of the responding nodes do not know of the others. Waiting does not change that. */
 function hasUnconnectedNodes({ shape, nodes }: TopologySnapshot): boolean {
   if (shape !== 'cluster' && nodes.filter((node) => observedRole(node) === 'master').length > 1) return true;
-  return nodes.some(({ answer }) => {
-    if (answer.kind === 'sentinel') return answer.views.length === 0;
-    const view = answer.kind === 'data' ? answer.cluster : undefined;
+  return nodes.some(({ pollResult }) => {
+    if (pollResult.kind === 'sentinel') return pollResult.masterViews.length === 0;
+    const view = pollResult.kind === 'data' ? pollResult.cluster : undefined;
     return view !== undefined && (view.peers.length === 1 || view.slotsAssigned < SLOT_COUNT);
   });
 }
@@ -145,25 +145,25 @@ const describeLoading = (node: NodeSnapshot | undefined): Text | undefined =>
   node && text('{0} is loading its data', node.name);
 
 const FINDINGS_HIDDEN_CONDITION = {
-  describe: ({ manual }: TopologySnapshot) => manual?.hiddenFindings,
+  describe: ({ manualMode: manual }: TopologySnapshot) => manual?.findingsObstacle,
   remedy: 'openDashboard',
 } as const;
 
 /** A topology can be in several of these states. The first that applies is the one to deal with first. */
 const CONDITIONS: readonly TopologyCondition[] = [
   // The checks of a verification are named after the faults that they find.
-  { ...FINDINGS_HIDDEN_CONDITION, refuses: ['repair', 'verify'], warns: ['explain'] },
+  { ...FINDINGS_HIDDEN_CONDITION, refusedActions: ['repair', 'verify'], actionsWithWarning: ['explain'] },
   {
     describe: ({ origin, name }) =>
       origin === 'discovered' && text('{0} was created elsewhere, so it cannot be changed here', name),
     next: text('Change it with the tool that created it.'),
-    refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
+    refusedActions: ['partition', 'addNodes', 'removeNode', 'apply'],
   },
   {
     // Each side may have a master with writes of its own, and only healing keeps both.
     describe: ({ name, partition }) => partition && text('{0} is partitioned', name),
     next: text('Use {0} first.', userActionTitle('heal')),
-    refuses: [
+    refusedActions: [
       ...ACTIONS_NEEDING_FINISHED_TOPOLOGY,
       'change',
       'bringUp',
@@ -177,39 +177,40 @@ const CONDITIONS: readonly TopologyCondition[] = [
       'restore',
       'export',
     ],
-    warns: ['explain', 'verify'],
+    actionsWithWarning: ['explain', 'verify'],
   },
   {
-    describe: (topology) => hasNoContainers(topology) && !topology.missing && describeUnfinished(topology),
+    describe: (topology) =>
+      hasNoContainers(topology) && !topology.missingParts && describeUnfinished(topology),
     ...FINISH_ADVICE,
-    refuses: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode', 'start'],
-    warns: ['readLogs', 'explain', 'verify'],
+    refusedActions: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode', 'start'],
+    actionsWithWarning: ['readLogs', 'explain', 'verify'],
     mayRemainAfterRepair: true,
   },
   {
     describe: (topology) =>
       hasNoContainers(topology) && text('{0} has no containers; only its volumes are left', topology.name),
     ...START_ADVICE,
-    refuses: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode'],
-    warns: ['readLogs', 'explain', 'verify'],
+    refusedActions: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode'],
+    actionsWithWarning: ['readLogs', 'explain', 'verify'],
   },
   {
     describe: (topology) =>
       isUnfinished(topology) && hasFewerNodesThanSpec(topology) && describeUnfinished(topology),
     ...FINISH_ADVICE,
-    refuses: ['export'],
+    refusedActions: ['export'],
   },
   {
     describe: (topology) =>
       isUnfinished(topology) && hasUnconnectedNodes(topology) && describeUnfinished(topology),
     ...FINISH_ADVICE,
-    refuses: ['wait'],
+    refusedActions: ['wait'],
   },
   {
     describe: (topology) => isUnfinished(topology) && describeUnfinished(topology),
     ...FINISH_ADVICE,
-    refuses: ACTIONS_NEEDING_FINISHED_TOPOLOGY,
-    warns: [...ACTIONS_USING_DATA, 'explain', 'verify', 'connect', 'runCli', 'start', 'pause'],
+    refusedActions: ACTIONS_NEEDING_FINISHED_TOPOLOGY,
+    actionsWithWarning: [...ACTIONS_USING_DATA, 'explain', 'verify', 'connect', 'runCli', 'start', 'pause'],
     mayRemainAfterRepair: true,
   },
   {
@@ -218,7 +219,7 @@ const CONDITIONS: readonly TopologyCondition[] = [
       topology.nodes.every(({ container }) => container?.publishedPort === undefined) &&
       text('The topology {0} is stopped', topology.name),
     ...START_ADVICE,
-    refuses: ['connect'],
+    refusedActions: ['connect'],
   },
   {
     // Starting such a node would mostly make it exit again.
@@ -234,20 +235,26 @@ const CONDITIONS: readonly TopologyCondition[] = [
     describe: (topology) =>
       areAllNodesStopped(topology) && text('The topology {0} is stopped', topology.name),
     ...START_ADVICE,
-    refuses: ACTIONS_NEEDING_SERVER,
-    warns: ['connect', 'kill', 'removeNode', 'verify'],
+    refusedActions: ACTIONS_NEEDING_SERVER,
+    actionsWithWarning: ['connect', 'kill', 'removeNode', 'verify'],
     mayRemainAfterRepair: true,
   },
   {
     describe: (topology) =>
-      awaitsManualWiring(topology) && hasUnconnectedNodes(topology) && topology.manual?.unwired,
-    refuses: ['wait'],
-    warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY, 'explain', 'verify', 'connect'],
+      awaitsManualSetup(topology) && hasUnconnectedNodes(topology) && topology.manualMode?.setupObstacle,
+    refusedActions: ['wait'],
+    actionsWithWarning: [
+      ...ACTIONS_USING_DATA,
+      ...ACTIONS_NEEDING_FINISHED_TOPOLOGY,
+      'explain',
+      'verify',
+      'connect',
+    ],
     mayRemainAfterRepair: true,
   },
   {
-    describe: ({ manual }) => manual?.noTraffic,
-    refuses: ['sendTraffic'],
+    describe: ({ manualMode: manual }) => manual?.trafficObstacle,
+    refusedActions: ['sendTraffic'],
   },
   {
     describe({ nodes }) {
@@ -256,8 +263,8 @@ const CONDITIONS: readonly TopologyCondition[] = [
       return stopped.length > 1 && text('These nodes are stopped: {0}', stopped.join(', '));
     },
     ...START_ADVICE,
-    refuses: ['export', 'partition'],
-    warns: ['addNodes', 'apply', 'drill'],
+    refusedActions: ['export', 'partition'],
+    actionsWithWarning: ['addNodes', 'apply', 'drill'],
     mayRemainAfterRepair: true,
   },
   // These two conditions are for callers that cannot wait for the loading to end.
@@ -265,27 +272,27 @@ const CONDITIONS: readonly TopologyCondition[] = [
     describe: (topology) => describeLoading(loadingMasters(topology)[0]),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
-    refuses: ['moveSlots', 'backUp'],
+    refusedActions: ['moveSlots', 'backUp'],
   },
   {
     describe: ({ nodes }) => describeLoading(nodes.find(isLoadingData)),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
-    refuses: ['export'],
+    refusedActions: ['export'],
   },
   {
-    describe({ joining = [] }) {
+    describe({ joiningNodes: joining = [] }) {
       const names = joining.filter(({ state }) => state === 'abandoned').map(({ name }) => name);
       return names.length > 0 && text('Adding {0} was interrupted', names.join(', '));
     },
     next: text('Finish or undo that with {0}.', userActionTitle('repair')),
     remedy: 'openDashboard',
-    refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
+    refusedActions: ['partition', 'addNodes', 'removeNode', 'apply'],
   },
   {
-    describe: ({ name, missing }) => missing && describeMissingParts(name, missing),
+    describe: ({ name, missingParts: missing }) => missing && describeMissingParts(name, missing),
     ...START_ADVICE,
-    warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY],
+    actionsWithWarning: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY],
   },
   {
     ...FINDINGS_HIDDEN_CONDITION,
@@ -304,12 +311,12 @@ const CONDITIONS: readonly TopologyCondition[] = [
       unfinishedRestore && text('The restore or import of "{0}" has not finished', unfinishedRestore.source),
     next: text('The data may be incomplete. Use {0} to see what to do.', userActionTitle('showStatus')),
     remedy: 'openDashboard',
-    warns: ['bringUp', 'explain', 'verify', 'connect', 'backUp'],
+    actionsWithWarning: ['bringUp', 'explain', 'verify', 'connect', 'backUp'],
   },
 ];
 
 function findFailureForAction(
-  effect: 'refuses' | 'warns',
+  effect: 'refusedActions' | 'actionsWithWarning',
   topology: TopologySnapshot,
   action: GuardedTopologyAction,
 ): Failure | undefined {
@@ -329,7 +336,7 @@ function findConditionFailure(
     if (!description) continue;
     const obstacle = 'what' in description ? description : { what: description, next };
     const remedies = remedy ? [remedy] : [];
-    return new Failure(obstacle.what, { next: obstacle.next, remedies, about: topology.id });
+    return new Failure(obstacle.what, { next: obstacle.next, remedies, remedyTargetId: topology.id });
   }
   return undefined;
 }
@@ -342,7 +349,7 @@ export const conditionLeftByRepair = (topology: TopologySnapshot): Failure | und
 export const findActionRefusal = (
   topology: TopologySnapshot,
   action: GuardedTopologyAction,
-): Failure | undefined => findFailureForAction('refuses', topology, action);
+): Failure | undefined => findFailureForAction('refusedActions', topology, action);
 
 /** @throws Failure with {@link findActionRefusal} */
 export function assertActionPossible(topology: TopologySnapshot, action: GuardedTopologyAction): void {
@@ -352,14 +359,14 @@ export function assertActionPossible(topology: TopologySnapshot, action: Guarded
 
 /** @throws Failure if the findings are hidden, as their absence would read as “all is well” */
 export function assertFindingsShown(topology: TopologySnapshot): void {
-  if (topology.manual?.hiddenFindings) assertActionPossible(topology, 'repair');
+  if (topology.manualMode?.findingsObstacle) assertActionPossible(topology, 'repair');
 }
 
 /** A warning about a topology's state before an action, with advice. */
 export const findActionWarning = (
   topology: TopologySnapshot,
   action: GuardedTopologyAction,
-): Failure | undefined => findFailureForAction('warns', topology, action);
+): Failure | undefined => findFailureForAction('actionsWithWarning', topology, action);
 
 /** {@link findActionWarning} as one text, for places that can offer no remedy. */
 export function findActionWarningText(

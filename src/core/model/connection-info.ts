@@ -14,8 +14,8 @@ export interface Address {
 
 /** The address servers use for a node, and the address that works for the client. */
 interface AddressMapping {
-  readonly inside: Address;
-  readonly outside: Address;
+  readonly announced: Address;
+  readonly reachable: Address;
 }
 
 /** Everything a client needs to connect to a topology, except secrets. */
@@ -40,18 +40,18 @@ export interface ConnectionInfo {
   /** The user applications log in as, on data nodes and sentinels; undefined: the data nodes' default user. */
   readonly user: string | undefined;
   /** Whether that user may only read. Generated code then writes nothing. */
-  readonly readOnly: boolean;
+  readonly isUserReadOnly: boolean;
   /**
    * Whether a password is required. Generated code reads it from the environment variable {@link PASSWORD_VARIABLE}.
    */
-  readonly password: boolean;
+  readonly requiresPassword: boolean;
   /**
    * Whether servers use TLS. Generated code reads the authority's certificate from the file named by
    * {@link CA_FILE_VARIABLE}.
    */
   readonly tls: boolean;
   /** The only machine on which these addresses work; undefined: they work here, or in any container on the network. */
-  readonly onlyOn: string | undefined;
+  readonly onlyOnMachine: string | undefined;
   /** Set if its only node is an address that follows the master. */
   readonly isMasterEndpoint?: boolean;
 }
@@ -64,7 +64,10 @@ const APP_USER: UserName = 'app';
  */
 export const natMapOf = (info: ConnectionInfo): Record<string, Address> =>
   Object.fromEntries(
-    allAddressMappings(info).map(({ inside, outside }) => [formatHostPort(inside), outside]),
+    allAddressMappings(info).map(({ announced: inside, reachable: outside }) => [
+      formatHostPort(inside),
+      outside,
+    ]),
   );
 
 /** Every address that servers announce but the client cannot reach. */
@@ -104,12 +107,14 @@ export function buildConnectionInfo(
     natMap: mappingsOf(dataNodes),
     sentinelNatMap: mappingsOf(sentinels),
     containerNatMap: snapshot.shape === 'cluster' ? mappingsOf(dataNodes, containerAddressOf) : [],
-    lacksAclSupport: dataNodes.some(({ answer }) => 'server' in answer && serverLacks(answer.server, 'acl')),
+    lacksAclSupport: dataNodes.some(
+      ({ pollResult }) => 'server' in pollResult && serverLacks(pollResult.server, 'acl'),
+    ),
     user: snapshot.spec?.auth === 'users' ? APP_USER : undefined,
-    readOnly: snapshot.spec?.appRights === 'readOnly',
-    password: requiresPassword,
+    isUserReadOnly: snapshot.spec?.appRights === 'readOnly',
+    requiresPassword,
     tls: usesTls(snapshot),
-    onlyOn: location === 'host' ? onlyReachableFrom(snapshot) : undefined,
+    onlyOnMachine: location === 'host' ? onlyReachableFrom(snapshot) : undefined,
   };
 }
 
@@ -122,7 +127,7 @@ export const connectionThroughEndpoint = (info: ConnectionInfo, address: Address
   natMap: [],
   sentinelNatMap: [],
   containerNatMap: [],
-  onlyOn: undefined,
+  onlyOnMachine: undefined,
   isMasterEndpoint: true,
 });
 
@@ -137,16 +142,16 @@ const announcedLoopbackAddressOf: NodeAddressGetter = ({ port }) => ({ host: ANN
 
 /** Published ports as seen from this machine. On a remote engine, they are at that machine's host name. */
 const createPublishedAddressGetter =
-  ({ engine }: TopologySnapshot): NodeAddressGetter =>
+  ({ engineId: engine }: TopologySnapshot): NodeAddressGetter =>
   ({ container }) => {
     const published = findPublishedAddress(engine, container);
     return published && { host: published.host, port: published.port };
   };
 
 /** Any node will do: all ports of a topology are published on the same host address. */
-const onlyReachableFrom = ({ engine, nodes }: TopologySnapshot): string | undefined =>
+const onlyReachableFrom = ({ engineId: engine, nodes }: TopologySnapshot): string | undefined =>
   nodes
-    .map(({ container }) => findPublishedAddress(engine, container)?.onlyOn)
+    .map(({ container }) => findPublishedAddress(engine, container)?.onlyOnMachine)
     .find((on) => on !== undefined);
 
 /** Maps the addresses servers announce to those this machine can reach, leaving out those that are identical. */
@@ -164,7 +169,7 @@ function buildNatMap(
       (announcedAddress.host === publishedAddress.host && announcedAddress.port === publishedAddress.port)
     )
       return [];
-    return [{ inside: announcedAddress, outside: publishedAddress }];
+    return [{ announced: announcedAddress, reachable: publishedAddress }];
   });
 }
 

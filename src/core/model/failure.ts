@@ -33,7 +33,7 @@ export class Failure extends Error {
       why?: string;
       next?: Text;
       remedies?: readonly FailureRemedy[];
-      about?: string;
+      remedyTargetId?: string;
       cause?: unknown;
     } = {},
   ) {
@@ -45,7 +45,7 @@ export class Failure extends Error {
     this.why = why;
     this.next = options.next && abridgeTextArgs(options.next);
     this.remedies = options.remedies ?? [];
-    this.about = options.about;
+    this.remedyTargetId = options.remedyTargetId;
   }
 
   /** What failed and where; names the node or the engine. */
@@ -55,12 +55,18 @@ export class Failure extends Error {
   readonly next: Text | undefined;
   readonly remedies: readonly FailureRemedy[];
   /** Id of what the remedies act on; undefined: the item the command was run on. */
-  readonly about: string | undefined;
+  readonly remedyTargetId: string | undefined;
 }
 
 /** The same failure with other advice on what to do next. */
 export const withAdvice = (failure: Failure, next: Text | undefined, remedies = failure.remedies): Failure =>
-  new Failure(failure.what, { why: failure.why, next, remedies, about: failure.about, cause: failure });
+  new Failure(failure.what, {
+    why: failure.why,
+    next,
+    remedies,
+    remedyTargetId: failure.remedyTargetId,
+    cause: failure,
+  });
 
 /** More than any path, command or output of a server that an error quotes. */
 const MAX_QUOTED_LENGTH = 10_000;
@@ -147,9 +153,9 @@ export function throwIfCancelled(signal: AbortSignal | undefined): void {
 }
 
 /** Stops waiting when the signal is aborted. @throws Cancelled */
-export function raceWithCancellation<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+export function raceWithCancellation<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
-    work.then(resolve, reject);
+    promise.then(resolve, reject);
     if (signal.aborted) reject(new Cancelled());
     signal.addEventListener('abort', () => reject(new Cancelled()));
   });

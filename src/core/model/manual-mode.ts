@@ -18,11 +18,11 @@ export interface ManualMode {
   /** How far the user is. Undefined if nothing is left to do. */
   readonly progress: Text | undefined;
   /** Set until the user has connected the nodes. */
-  readonly unwired: ActionObstacle | undefined;
+  readonly setupObstacle: ActionObstacle | undefined;
   /** Set while sample traffic would do the user's work. */
-  readonly noTraffic: ActionObstacle | undefined;
+  readonly trafficObstacle: ActionObstacle | undefined;
   /** Set while the user is meant to find a fault without help. `reason` goes into the list of what was not checked. */
-  readonly hiddenFindings: (ActionObstacle & { readonly reason: Text }) | undefined;
+  readonly findingsObstacle: (ActionObstacle & { readonly reason: Text }) | undefined;
   /** The rules that would only report what the user has yet to do. */
   readonly expectedRuleIds: readonly string[];
   /** What the user is told before the topology is removed. */
@@ -30,8 +30,14 @@ export interface ManualMode {
 }
 
 /** Whether the user has yet to connect the nodes. */
-export const awaitsManualWiring = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>
-  manual?.unwired !== undefined;
+export const awaitsManualSetup = ({
+  manualMode: manual,
+}: {
+  readonly manualMode?: ManualMode | undefined;
+}): boolean => manual?.setupObstacle !== undefined;
 
-export const hidesFindings = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>
-  manual?.hiddenFindings !== undefined;
+export const hidesFindings = ({
+  manualMode: manual,
+}: {
+  readonly manualMode?: ManualMode | undefined;
+}): boolean => manual?.findingsObstacle !== undefined;

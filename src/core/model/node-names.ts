@@ -11,7 +11,9 @@ export function findNodesByName(nodes: readonly NodeSnapshot[], name: string): N
   const exactMatch = nodes.find((node) => node.name === name || node.id === name);
   if (exactMatch || isRoleName(name)) return exactMatch ? [exactMatch] : [];
   const inContainer = nodes.filter(({ container }) => container?.name === name);
-  return inContainer.length > 0 ? inContainer : nodes.filter(({ container }) => container?.service === name);
+  return inContainer.length > 0
+    ? inContainer
+    : nodes.filter(({ container }) => container?.composeService === name);
 }
 
 /** A name fits no node of a topology, or several. */

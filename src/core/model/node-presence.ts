@@ -8,7 +8,7 @@ export const isPaused = ({ container }: NodeSnapshot): boolean => container?.sta
 
 /** Whether a node still has its memory, but is paused or cut off from its network. */
 export const isPausedOrCutOff = (node: NodeSnapshot): boolean =>
-  isPaused(node) || node.container?.cutOffFrom !== undefined;
+  isPaused(node) || node.container?.disconnectedFromNetwork !== undefined;
 
 /** Whether a node's container runs, where clients and other nodes can reach it. */
 export const isRunningAndConnected = (node: NodeSnapshot): boolean =>

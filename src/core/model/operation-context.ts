@@ -1,12 +1,12 @@
 import { Failure } from './failure';
-import type { ProgramImpact } from './observed/program-impact';
+import type { ClientProgramImpact } from './observed/program-impact';
 import { type Text, text } from './text';
 
 /** Lets an operation report its progress and be canceled. */
 export interface OperationContext {
   readonly signal: AbortSignal;
   /** Reports the start of a step, or an update of its numbers. */
-  step(message: Text): void;
+  reportStep(message: Text): void;
   /**
    * Await this right before anything irreversible. It verifies that the topology is still locked for this operation:
    * while a process is suspended, others may consider it dead and take over. Undefined if nothing is locked.
@@ -17,7 +17,9 @@ export interface OperationContext {
    * Set while an operation has no lock, because it may not need one. Only topologies/operations/locks.ts calls it.
    * @throws Failure if the topology is busy
    */
-  readonly withLock?: (<T>(action: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
+  readonly withDeferredLock?:
+    | (<T>(action: (locked: OperationContext) => Promise<T>) => Promise<T>)
+    | undefined;
   /**
    * Lets other processes have the topology while `action` runs, and then waits for the lock again. Undefined if nothing
    * is locked. If getting the lock again fails, `assertLockHeld` throws from then on.
@@ -29,7 +31,7 @@ export interface OperationContext {
   /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */
   readonly onRemark?: ((remark: Text) => void) | undefined;
   /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
-  readonly onProgramImpacts?: (programs: readonly ProgramImpact[]) => void;
+  readonly onProgramImpacts?: (programs: readonly ClientProgramImpact[]) => void;
 }
 
 /** A signal that is never aborted, for work that must not be canceled halfway. */
@@ -47,6 +49,6 @@ export const createLockLostFailure = (topologyId: string, topologyName: string):
     {
       next: text('Check the state of {0} before you start the operation again.', topologyName),
       remedies: ['openDashboard'],
-      about: topologyId,
+      remedyTargetId: topologyId,
     },
   );

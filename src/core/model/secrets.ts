@@ -7,9 +7,9 @@ export interface TopologySecrets {
   /** Password of the data nodes' default user. */
   readonly password?: string;
   /** Issues certificates for the nodes; only with TLS. */
-  readonly issuer?: CertificateIssuer;
+  readonly certificateIssuer?: CertificateIssuer;
   /** Passwords of {@link USER_NAMES}; only with `auth: 'users'`. */
-  readonly users?: UserPasswords;
+  readonly userPasswords?: UserPasswords;
 }
 
 /** Without `user`, the password is the default user's. */
@@ -24,7 +24,10 @@ export interface Login {
  * How to log in as one of a topology's users, or as the default user if it has no others; undefined if no login is
  * needed.
  */
-export function loginForUser({ password, users }: TopologySecrets, user: UserName): Login | undefined {
+export function loginForUser(
+  { password, userPasswords: users }: TopologySecrets,
+  user: UserName,
+): Login | undefined {
   if (users) return { user, password: users[user] };
   if (password === undefined) return undefined;
   return { password: user === 'sentinel' ? passwordForSentinels(password) : password };
@@ -47,7 +50,7 @@ export const SENTINEL_ADMIN_USER: UserName = 'admin';
 /** How this extension logs in to a node it created. */
 export function adminLogin(secrets: TopologySecrets, role: IntendedRole): Login | undefined {
   const login = loginForUser(secrets, 'admin');
-  if (!login || role !== 'sentinel' || secrets.users) return login;
+  if (!login || role !== 'sentinel' || secrets.userPasswords) return login;
   return { user: SENTINEL_ADMIN_USER, password: login.password, isOptional: true };
 }
 

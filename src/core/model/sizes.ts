@@ -50,9 +50,9 @@ export interface RoleCounts {
 export function countRoles(snapshot: TopologySnapshot): RoleCounts {
   const { shards, sentinels } = topologyStructure(snapshot);
   const dataNodes = snapshot.nodes.length - sentinels.length;
-  const hasAnswers = snapshot.nodes.some((n) => n.answer.kind === 'data');
-  const intendedMasters = snapshot.nodes.filter((n) => n.intended === 'master').length;
-  const masters = Math.min(dataNodes, hasAnswers ? shards.length : Math.max(1, intendedMasters));
+  const hasReplies = snapshot.nodes.some((n) => n.pollResult.kind === 'data');
+  const intendedMasters = snapshot.nodes.filter((n) => n.intendedRole === 'master').length;
+  const masters = Math.min(dataNodes, hasReplies ? shards.length : Math.max(1, intendedMasters));
   return { masters, replicas: dataNodes - masters, sentinels: sentinels.length };
 }
 

@@ -40,10 +40,10 @@ export function subtractSlots(a: readonly SlotRange[], b: readonly SlotRange[]):
   const remaining: SlotRange[] = [];
   for (const [first, last] of a) {
     let from = first;
-    for (const [cutFirst, cutLast] of b) {
-      if (cutLast < from || cutFirst > last) continue;
-      if (cutFirst > from) remaining.push([from, cutFirst - 1]);
-      from = cutLast + 1;
+    for (const [removedFirst, removedLast] of b) {
+      if (removedLast < from || removedFirst > last) continue;
+      if (removedFirst > from) remaining.push([from, removedFirst - 1]);
+      from = removedLast + 1;
     }
     if (from <= last) remaining.push([from, last]);
   }

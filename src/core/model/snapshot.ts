@@ -26,7 +26,7 @@ export interface ContainerFacts {
   readonly id: string;
   readonly name: string;
   /** Its service, if Compose has created it. */
-  readonly service?: string;
+  readonly composeService?: string;
   readonly image: string;
   readonly state: ContainerState;
   /** The engine's status text, such as "Exited (137) 3 seconds ago". */
@@ -36,7 +36,7 @@ export interface ContainerFacts {
   /** Port on the engine's host; undefined if not published. */
   readonly publishedPort: number | undefined;
   /** The host address the port is published on, such as 127.0.0.1 or 0.0.0.0; undefined if unknown. */
-  readonly publishedOn?: string | undefined;
+  readonly publishedHostIp?: string | undefined;
   readonly networkName: string | undefined;
   readonly networkId?: string | undefined;
   /** The engine host's address in its networks. Nodes in other networks seem to come from there. */
@@ -47,22 +47,22 @@ export interface ContainerFacts {
    * The network it was created in, if it runs but is no longer connected to any: neither clients nor other nodes can
    * reach its server.
    */
-  readonly cutOffFrom?: string | undefined;
+  readonly disconnectedFromNetwork?: string | undefined;
   /**
    * Set if it shares the network of another container: that container's name and address. If all nodes of its topology
    * meet there, `ip` is 127.0.0.1. `disconnectedFromNetwork` names the holder if that stopped while this node kept
    * running.
    */
-  readonly sharedNetwork?: { readonly holder: string; readonly ip: string | undefined } | undefined;
+  readonly sharedNetwork?: { readonly holderName: string; readonly ip: string | undefined } | undefined;
   /**
    * The address at which programs in the container reach its server while a partition keeps the server off 127.0.0.1.
    */
-  readonly loopback?: string;
+  readonly alternateLoopbackIp?: string;
   readonly volumeName: string | undefined;
   /** The machine that it is on, if the engine is a Swarm. */
   readonly machine?: string | undefined;
   /** The machine does not respond, so all other fields have their last known values. */
-  readonly machineIsAway?: boolean;
+  readonly isMachineUnreachable?: boolean;
 }
 
 /** One replica as its master sees it (`slaveN` in INFO replication). */
@@ -75,28 +75,28 @@ export interface ConnectedReplica {
   /** Seconds since its last acknowledgment. */
   readonly lagSeconds: number;
   /** Set while it has not acknowledged the `offset` that its master had at `since`. It is at least `ms` behind. */
-  readonly delay?: { readonly offset: number; readonly since: number; readonly ms: number };
+  readonly ackDelay?: { readonly offset: number; readonly since: number; readonly ms: number };
 }
 
 /** The counters that tell how much a server has written. losses/write-history.ts compares two readings. */
 export interface WriteCounters {
   /** Calls of commands that write, also those from its master; undefined if the server does not report them. */
-  readonly commands: number | undefined;
+  readonly writeCommandCount: number | undefined;
   /** Changes to keys since the last save. Expiry and eviction do not count. */
-  readonly changes: number;
-  /** Differs between two readings if a save may have reset `changes`. */
-  readonly lastSave: string;
+  readonly changesSinceSave: number;
+  /** Differs between two readings if a save may have reset `changesSinceSave`. */
+  readonly lastSaveMarker: string;
   /** `master_repl_offset`, which a former master keeps until it has copied another. */
   readonly offset: number;
   /** It found no key on disk when it started. Only true of a server that has not copied a master since. */
-  readonly hasLoadedNothing: boolean;
+  readonly startedWithoutKeys: boolean;
 }
 
 /** Counted since a server started. */
 export interface SyncCounters {
   /** The resynchronizations that it has served. */
-  readonly full: number;
-  readonly partial: number;
+  readonly fullSyncsServed: number;
+  readonly partialSyncsServed: number;
   /** The bytes that it has received from masters. Unknown before Redis 7. */
   readonly receivedBytes: number | undefined;
 }
@@ -105,33 +105,33 @@ export interface ServerFacts {
   readonly version: string;
   readonly product: 'redis' | 'valkey';
   /** The managed service that names itself in INFO. */
-  readonly provider?: string;
+  readonly managedService?: string;
   readonly runId: string;
   readonly uptimeSeconds: number | undefined;
   /** When it answered, in ms since 1970 on its own clock. */
-  readonly time?: number | undefined;
+  readonly serverTimeMs?: number | undefined;
   /** 1 if it is the first process of its container, which alone gets the signal to stop. */
   readonly processId?: number | undefined;
-  readonly loading: boolean;
+  readonly isLoading: boolean;
   /** Bytes. */
   readonly usedMemory: number | undefined;
   /** Bytes; 0: no limit. */
   readonly maxMemory: number;
   /** In a node's answer, this and `connectedClients` count only programs (core/redis/usage-meter.ts). */
   readonly opsPerSecond: number;
-  readonly keys: number;
+  readonly keyCount: number;
   /** It has functions, or a module that can keep data outside of keys. */
-  readonly mayHaveMoreThanKeys?: true;
+  readonly mayHaveNonKeyData?: true;
   readonly connectedClients: number;
   /** Whether it writes every change to an append-only file. */
-  readonly appendOnlyFile: boolean;
-  readonly syncs?: SyncCounters;
+  readonly isAofEnabled: boolean;
+  readonly syncCounters?: SyncCounters;
   /** The connections that count towards maxclients, and that limit. */
   readonly connections?: { readonly used: number; readonly limit: number };
   /** The bytes that count towards maxmemory. Set if there is a limit, and no key that the server may evict. */
-  readonly unevictableMemory?: number;
+  readonly unevictableBytes?: number;
   /** The field of INFO that reports a failure to write to disk. */
-  readonly failedSave?: string;
+  readonly failedSaveInfoField?: string;
   /** The error with which it rejects writes because of that failure. */
   readonly diskError?: string;
   /** The sample traffic whose sender is connected to it. */
@@ -139,14 +139,14 @@ export interface ServerFacts {
   /** Set on one master if the topology has sample data. */
   readonly hasSampleData?: boolean;
   /** Set in the answer of a data node. */
-  readonly writes?: WriteCounters;
+  readonly writeCounters?: WriteCounters;
 }
 
 /** The replication history a node continued under a new replication id when its master changed (`master_replid2`). */
 export interface FormerReplicationHistory {
   readonly id: string;
   /** The first offset that no longer belongs to it, in bytes. */
-  readonly until: number;
+  readonly endOffset: number;
   /** It may have accepted writes since, which its offset does not count, because it has no backlog. */
   readonly hasUncountedWrites?: true;
   /** It may have dropped that data for a full synchronization that then failed, which leaves the ids as they were. */
@@ -166,29 +166,29 @@ export interface SyncProgress {
 export interface MasterFacts {
   readonly role: 'master';
   readonly replicationId: string;
-  readonly former: FormerReplicationHistory | undefined;
+  readonly formerHistory: FormerReplicationHistory | undefined;
   /** Bytes written to the replication stream. */
   readonly offset: number;
   readonly replicas: readonly ConnectedReplica[];
   /** Bytes held in the backlog, and its capacity. */
-  readonly backlogHeld: number;
+  readonly backlogUsedBytes: number;
   readonly backlogSize: number;
 }
 
 export interface ReplicaFacts {
   readonly role: 'replica';
   readonly replicationId: string;
-  readonly former: FormerReplicationHistory | undefined;
+  readonly formerHistory: FormerReplicationHistory | undefined;
   readonly masterHost: string;
   readonly masterPort: number;
-  readonly link: 'up' | 'down';
+  readonly linkStatus: 'up' | 'down';
   /** Seconds since the link broke; undefined while it is up. */
   readonly linkDownSeconds: number | undefined;
   /** Seconds since the replica last heard from its master; undefined while the link is down. */
   readonly lastIoSeconds: number | undefined;
   readonly syncInProgress: boolean;
   /** Undefined unless a full sync is running. */
-  readonly sync: SyncProgress | undefined;
+  readonly fullSyncProgress: SyncProgress | undefined;
   /** Bytes read and applied. */
   readonly offset: number;
   readonly readOnly: boolean;
@@ -198,7 +198,7 @@ export interface ReplicaFacts {
 }
 
 /** What a node answered in one round. */
-export type NodeAnswer =
+export type PollResult =
   | {
       readonly kind: 'data';
       /** When the answer arrived, in ms since 1970 on this machine's clock. */
@@ -209,7 +209,7 @@ export type NodeAnswer =
       readonly replication: MasterFacts | ReplicaFacts;
       readonly cluster: ClusterView | undefined;
       /** Set if it is a cluster node, but did not tell its view. */
-      readonly refused?: 'CLUSTER';
+      readonly refusedCommand?: 'CLUSTER';
     }
   | {
       readonly kind: 'sentinel';
@@ -217,10 +217,10 @@ export type NodeAnswer =
       readonly tookMs: number;
       readonly server: ServerFacts;
       readonly myId: string;
-      readonly tilt: boolean;
+      readonly isInTilt: boolean;
       /** The masters it monitors; empty if none yet. */
-      readonly views: readonly SentinelView[];
-      readonly refused?: 'SENTINEL CKQUORUM';
+      readonly masterViews: readonly SentinelView[];
+      readonly refusedCommand?: 'SENTINEL CKQUORUM';
     }
   /** The container runs, but the node did not answer. `cause` quotes the transport or the server. */
   | {
@@ -231,7 +231,7 @@ export type NodeAnswer =
       /** Set when the failure was on our side, such as an unreadable TLS file: the cause as translatable text. */
       readonly failure?: Pick<Failure, 'what' | 'why' | 'next'>;
       /** Set if nothing refused us or hung up: for how long we have waited, and the answer before that. */
-      readonly unanswered?: { readonly forMs: number; readonly last?: NodeAnswer | undefined };
+      readonly unanswered?: { readonly forMs: number; readonly last?: PollResult | undefined };
     }
   /** The container is stopped or paused, so the node was not asked. */
   | { readonly kind: 'notRunning'; readonly since: number }
@@ -246,9 +246,9 @@ export type NodeAnswer =
   /** Not asked yet. */
   | { readonly kind: 'pending' };
 
-export type DataAnswer = Extract<NodeAnswer, { kind: 'data' }>;
-export type SentinelAnswer = Extract<NodeAnswer, { kind: 'sentinel' }>;
-export type UnreachableAnswer = Extract<NodeAnswer, { kind: 'unreachable' }>;
+export type DataPollResult = Extract<PollResult, { kind: 'data' }>;
+export type SentinelPollResult = Extract<PollResult, { kind: 'sentinel' }>;
+export type UnreachablePollResult = Extract<PollResult, { kind: 'unreachable' }>;
 
 /**
  * `elsewhere`: no container of this engine has its address. `outOfReach`: this machine cannot connect to it, as behind a
@@ -269,7 +269,7 @@ export interface NodeSnapshot {
   /** `<topology id>/<node name>`. Stays the same when the container is re-created. */
   readonly id: string;
   readonly name: string;
-  readonly intended: IntendedRole;
+  readonly intendedRole: IntendedRole;
   /** Shard the node was created for, from 0; undefined for sentinels. */
   readonly shard: number | undefined;
   readonly index: number;
@@ -284,20 +284,20 @@ export interface NodeSnapshot {
   readonly container?: ContainerFacts | undefined;
   readonly pod?: PodFacts | undefined;
   /** Discovered nodes: any other `ip:port` under which other nodes mention it. */
-  readonly addresses?: readonly string[];
+  readonly otherAddresses?: readonly string[];
   /**
    * Discovered sentinels: the names under which it monitors this topology's master. It may monitor other masters too.
    */
-  readonly monitors?: readonly string[];
+  readonly monitoredMasterNames?: readonly string[];
   /** Discovered nodes that use TLS: `mutual` if they also require a client certificate. */
   readonly tls?: 'server' | 'mutual';
-  readonly answer: NodeAnswer;
+  readonly pollResult: PollResult;
   /**
    * Set on a master that another node has replaced, unless it has certainly accepted no write that the other lacks: the
    * writes that it discards when it becomes a replica. They are counted only while this process polls it.
    */
-  readonly soleWrites?: WriteCount | undefined;
-  /** Only in snapshots for views (health/shown-state.ts): it is slow, and `answer` is its last one. */
+  readonly unreplicatedWrites?: WriteCount | undefined;
+  /** Only in snapshots for views (health/shown-state.ts): it is slow, and `pollResult` is its last one. */
   readonly isSlow?: true;
   /** The facts that findings need beyond the answer; only in examined snapshots (diagnosis/evidence/diagnostics.ts). */
   readonly evidence?: NodeEvidence | undefined;
@@ -311,7 +311,7 @@ export interface ContainerNode extends NodeSnapshot {
 /** A node of which only the volume is left. */
 export interface MissingNode extends NodeSnapshot {
   readonly container?: undefined;
-  readonly remains: {
+  readonly leftoverVolume: {
     readonly containerName: string;
     readonly volumeName: string;
     readonly machine: string | undefined;
@@ -319,11 +319,11 @@ export interface MissingNode extends NodeSnapshot {
 }
 
 /** A node whose container was created to extend an existing topology, but which has not joined it yet. */
-export interface JoiningNode extends Omit<ContainerNode, 'answer'> {
+export interface JoiningNode extends Omit<ContainerNode, 'pollResult'> {
   /** The addition it belongs to. The nodes of one addition are finished or removed together. */
-  readonly addition: string;
+  readonly additionId: string;
   /** How many nodes that addition has. */
-  readonly planned: number;
+  readonly plannedNodeCount: number;
   /** `joining`: the addition is running. `abandoned`: it was interrupted. */
   readonly state: 'joining' | 'abandoned';
 }
@@ -344,9 +344,9 @@ export type TemporaryTopologyState = 'inUse' | 'reusable' | 'abandoned';
 export interface MissingTopologyParts {
   readonly nodes: readonly MissingNode[];
   /** Its network is gone, or is no longer the one that its containers were connected to. */
-  readonly network: boolean;
+  readonly isNetworkMissing: boolean;
   /** The container whose network the nodes share is gone, or is no longer the one that they were connected to. */
-  readonly holder: boolean;
+  readonly isNetworkHolderMissing: boolean;
 }
 
 /** A restore or an import that has begun, and has neither finished nor put everything back. */
@@ -372,9 +372,9 @@ export interface GroupingUncertainty {
    * `master`: replicas miss their master, and one that fits is running. `sentinels`: some that monitor the same master
    * name have not found it.
    */
-  readonly about: 'cluster' | 'replica' | 'master' | 'sentinels';
+  readonly kind: 'cluster' | 'replica' | 'master' | 'sentinels';
   /** The names of the containers that may belong to it. */
-  readonly containers: readonly string[];
+  readonly candidateContainerNames: readonly string[];
   /** Set if their names suggest that they serve different purposes. */
   readonly isUnlikely?: boolean;
 }
@@ -410,20 +410,20 @@ export interface TopologySnapshot {
   readonly origin: TopologyOrigin;
   readonly shape: TopologyShape;
   /** Id of the engine it lives on. */
-  readonly engine: string;
+  readonly engineId: string;
   /** Identifies the topology file it was created from; undefined if its labels name none. */
-  readonly file?: string | undefined;
+  readonly topologyFileId?: string | undefined;
   readonly spec: Spec | undefined;
   /** Set while a change of its spec is being applied, and after that was interrupted. */
   readonly unfinishedChange?: UnfinishedChange | undefined;
   /** Whether a process is still at work on that change. */
   readonly isBeingChanged?: boolean;
   /** Set if the user wires and runs it by hand. */
-  readonly manual?: ManualMode | undefined;
+  readonly manualMode?: ManualMode | undefined;
   readonly state: TopologyState;
   readonly nodes: readonly NodeSnapshot[];
   /** Set if it was created by a run, and runs will empty or remove it. */
-  readonly temporary?: TemporaryTopologyState | undefined;
+  readonly temporaryState?: TemporaryTopologyState | undefined;
   readonly unfinishedRestore?: UnfinishedRestore | undefined;
   /**
    * Set if an operation has noted temporary changes (topologies/temporary-changes) and may have ended. `left`: it has,
@@ -431,25 +431,25 @@ export interface TopologySnapshot {
    */
   readonly temporaryChanges?: 'noted' | 'left' | undefined;
   readonly partition?: Partition | undefined;
-  readonly unhealed?: UnhealedPartition | undefined;
+  readonly unhealedPartition?: UnhealedPartition | undefined;
   /** Absent if nothing is missing. */
-  readonly missing?: MissingTopologyParts | undefined;
+  readonly missingParts?: MissingTopologyParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */
-  readonly unseenMachines?: readonly string[];
+  readonly machinesDownAtConnect?: readonly string[];
   /** All machines of a Swarm that cannot be asked. Any of them may have nodes that were added later. */
-  readonly absentMachines?: readonly AbsentMachine[];
+  readonly unreachableMachines?: readonly UnreachableMachine[];
   /** Watched by address: no sentinel is known, but the servers did not let us rule them out. */
-  readonly maybeSentinels?: boolean;
+  readonly mayHaveSentinels?: boolean;
   /** Watched by address: the addresses that the user named and that lead to several servers, as `host:port`. */
-  readonly sharedAddresses?: readonly string[];
+  readonly multiServerAddresses?: readonly string[];
   /** Watched by address: the addresses that the user named and that do not respond, although no member is missing. */
-  readonly silentAddresses?: readonly string[];
+  readonly unresponsiveAddresses?: readonly string[];
   /** Discovered: the addresses that lead to the engine's machine. Read them with `placeOf`. */
-  readonly hostAddresses?: readonly string[];
+  readonly engineHostAddresses?: readonly string[];
   /** Never set once the user has said which servers belong to the topology. */
-  readonly doubt?: GroupingUncertainty | undefined;
+  readonly groupingUncertainty?: GroupingUncertainty | undefined;
   /** Nodes of additions that are running or were interrupted; absent if there are none. */
-  readonly joining?: readonly JoiningNode[];
+  readonly joiningNodes?: readonly JoiningNode[];
   /** Only for views (health/shown-state.ts): no verdict depends on them. Absent if there are none. */
   readonly runningOperations?: readonly RunningOperation[] | undefined;
   /** Changes whenever anything in the snapshot does. */
@@ -512,7 +512,7 @@ export interface SentinelView {
   readonly otherSentinels: readonly SentinelPeer[];
   readonly configEpoch: number;
   /** The reply to `SENTINEL CKQUORUM`, such as "OK 3 usable Sentinels…" or "NOQUORUM …". */
-  readonly quorumVerdict: string;
+  readonly ckquorumReply: string;
   readonly downAfterMs: number;
   /** For how long this sentinel has considered the master down; missing if it does not. */
   readonly downForMs?: number;
@@ -529,7 +529,7 @@ export interface SentinelEntry {
 }
 
 export interface SentinelReplica extends SentinelEntry {
-  readonly linkOk: boolean;
+  readonly isMasterLinkUp: boolean;
   readonly priority?: number;
   /** How long ago the sentinel read its priority and offset. */
   readonly infoAgeMs?: number;
@@ -538,13 +538,13 @@ export interface SentinelReplica extends SentinelEntry {
 
 export interface SentinelPeer extends SentinelEntry {
   /** ms since its last hello message. Every sentinel publishes one every two seconds. */
-  readonly lastHelloMs: number;
+  readonly msSinceLastHello: number;
   /** ms since its last reply to a ping. Both times begin when the entry is created, or read from the file. */
-  readonly lastReplyMs?: number;
+  readonly msSinceLastReply?: number;
 }
 
 /** A machine of a Swarm that gets no nodes now. */
-export interface AbsentMachine {
+export interface UnreachableMachine {
   readonly name: string;
   /** Its address in the Swarm. */
   readonly address: string;

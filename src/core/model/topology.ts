@@ -1,15 +1,15 @@
 import { hostOf, isLocalhost, isNodeAtAddress } from './addresses/addresses';
-import { isPeerReachable, serversInSentinelView } from './answers/peer-reports';
 import {
   claimedSlotsOf,
   clusterPeersOf,
   clusterViewOf,
-  isMasterReportedByPeer,
+  isMasterAccordingToPeers,
   myselfEntryOf,
   peersById,
 } from './cluster-facts';
 import { Failure } from './failure';
 import { findNodesByName, UnresolvedNodeName } from './node-names';
+import { isPeerReachable, serversInSentinelView } from './poll-results/peer-reports';
 import type {
   ConnectedReplica,
   ContainerFacts,
@@ -45,22 +45,22 @@ export interface TopologyStructure {
  * current.
  */
 export function observedRole(node: NodeSnapshot): 'master' | 'replica' | 'sentinel' | undefined {
-  return node.answer.kind === 'sentinel' ? 'sentinel' : replicationOf(node)?.role;
+  return node.pollResult.kind === 'sentinel' ? 'sentinel' : replicationOf(node)?.role;
 }
 
 /** What a data node reported about its replication in the last round. */
-export const replicationOf = ({ answer }: NodeSnapshot): MasterFacts | ReplicaFacts | undefined =>
-  answer.kind === 'data' ? answer.replication : undefined;
+export const replicationOf = ({ pollResult }: NodeSnapshot): MasterFacts | ReplicaFacts | undefined =>
+  pollResult.kind === 'data' ? pollResult.replication : undefined;
 
 /** How many keys a node reported in the last round; 0 if it did not answer. */
-export const keyCountOf = ({ answer }: NodeSnapshot): number =>
-  answer.kind === 'data' ? answer.server.keys : 0;
+export const keyCountOf = ({ pollResult }: NodeSnapshot): number =>
+  pollResult.kind === 'data' ? pollResult.server.keyCount : 0;
 
 /** Bytes of the replication stream that a node has applied; 0 if it did not answer. */
 export const replicationOffsetOf = (node: NodeSnapshot): number => replicationOf(node)?.offset ?? 0;
 
 export const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended !== 'sentinel');
+  nodes.filter(({ intendedRole: intended }) => intended !== 'sentinel');
 
 /** A shard's nodes, master first. */
 export const shardNodesOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
@@ -82,7 +82,7 @@ export function requireContainer({
 /** The `ip:port` at which other nodes reach it; undefined if it has no address now and no other node has named one. */
 export function nodeAddressOf(node: NodeSnapshot): string | undefined {
   const host = hostOf(node);
-  return host ? `${host}:${node.port}` : node.container && node.addresses?.[0];
+  return host ? `${host}:${node.port}` : node.container && node.otherAddresses?.[0];
 }
 
 /**
@@ -107,13 +107,13 @@ export const nodeNameAt = (snapshot: TopologySnapshot, ip: string, port: number)
 
 /** A container that is cut off has lost its address. Its port still tells which node others mean, if only one has it. */
 function findCutOffNodeByPort({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
-  return onlyItem(nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined));
+  return onlyItem(nodes.filter((n) => n.port === port && n.container?.disconnectedFromNetwork !== undefined));
 }
 
 /** The node that a replica says it replicates: by node id in a cluster, otherwise by address. */
 export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  if (node.answer.kind !== 'data' || node.answer.replication.role !== 'replica') return undefined;
-  const { cluster } = node.answer;
+  if (node.pollResult.kind !== 'data' || node.pollResult.replication.role !== 'replica') return undefined;
+  const { cluster } = node.pollResult;
   const masterId = myselfEntryOf(node)?.masterId;
   if (cluster && masterId !== undefined) {
     // A node that does not answer cannot tell us its id, but the replica knows its address.
@@ -123,7 +123,7 @@ export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSn
       (masterPeer && findNodeAt(snapshot, masterPeer.ip, masterPeer.port))
     );
   }
-  const { masterHost, masterPort } = node.answer.replication;
+  const { masterHost, masterPort } = node.pollResult.replication;
   // A loopback address leads to another server in each container.
   if (isLocalhost(masterHost) && isNodeAtAddress(node, masterHost, masterPort)) return node;
   return findNodeAt(snapshot, masterHost, masterPort);
@@ -143,7 +143,7 @@ const nodesByClusterId = memoizeByObject(({ nodes }: TopologySnapshot): Readonly
 export const shardMasterOf = (
   { master, replicas }: Shard,
   snapshot: TopologySnapshot,
-): NodeSnapshot | undefined => master ?? replicas.find((n) => isMasterReportedByPeer(n, snapshot));
+): NodeSnapshot | undefined => master ?? replicas.find((n) => isMasterAccordingToPeers(n, snapshot));
 
 /** The entry for a replica in its master's INFO; undefined if the master does not answer or does not list it. */
 export function replicaEntryOnMaster(
@@ -151,8 +151,8 @@ export function replicaEntryOnMaster(
   snapshot: TopologySnapshot,
 ): ConnectedReplica | undefined {
   const master = masterOf(node, snapshot);
-  if (master?.answer.kind !== 'data' || master.answer.replication.role !== 'master') return undefined;
-  return master.answer.replication.replicas.find((r) => isNodeAtAddress(node, r.ip, r.port));
+  if (master?.pollResult.kind !== 'data' || master.pollResult.replication.role !== 'master') return undefined;
+  return master.pollResult.replication.replicas.find((r) => isNodeAtAddress(node, r.ip, r.port));
 }
 
 /**
@@ -186,16 +186,16 @@ export function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): Node
  */
 function masterReportedByPeers(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const { nodes } = snapshot;
-  if (node.answer.kind === 'data') return undefined;
+  if (node.pollResult.kind === 'data') return undefined;
   const upstreamNode =
-    node.answer.kind === 'notAsked' &&
+    node.pollResult.kind === 'notAsked' &&
     nodes.find((other) =>
       replicationOf(other)?.replicas?.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
     );
   if (upstreamNode) return rootMaster(upstreamNode, snapshot);
   for (const reporter of nodes) {
     const masterId = clusterPeersOf(reporter).find((p) =>
-      node.container?.cutOffFrom === undefined
+      node.container?.disconnectedFromNetwork === undefined
         ? isNodeAtAddress(node, p.ip, p.port)
         : findNodeAt(snapshot, p.ip, p.port) === node,
     )?.masterId;
@@ -247,7 +247,7 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
   // Operations need a master that answers, and none runs on a read-only source.
   const trustsPeers = isReadOnly(snapshot);
   for (const node of sortedDataNodes)
-    if (observedRole(node) === 'master' || (trustsPeers && isMasterReportedByPeer(node, snapshot)))
+    if (observedRole(node) === 'master' || (trustsPeers && isMasterAccordingToPeers(node, snapshot)))
       replicasByMaster.set(node, []);
   const unassigned = sortedDataNodes.filter((node) => {
     if (replicasByMaster.has(node)) return false;
@@ -292,18 +292,21 @@ export const slotOwningMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
  * Finds a node by a name or id that a user typed. A misspelled name must never act on another node.
  * @throws Failure that lists the nodes there are
  */
-export function findNodeByName({ id, nodes, missing }: TopologySnapshot, name: string): NodeSnapshot {
+export function findNodeByName(
+  { id, nodes, missingParts: missing }: TopologySnapshot,
+  name: string,
+): NodeSnapshot {
   const matches = findNodesByName(nodes, name);
   const [match, secondMatch] = matches;
   if (match && !secondMatch) return match;
   const removed = missing?.nodes.find((node) =>
-    [node.name, node.id, node.remains.containerName].includes(name),
+    [node.name, node.id, node.leftoverVolume.containerName].includes(name),
   );
   if (removed)
-    throw new Failure(text('The container {0} was removed', removed.remains.containerName), {
+    throw new Failure(text('The container {0} was removed', removed.leftoverVolume.containerName), {
       next: text('Use {0}.', userActionTitle('startAll')),
       remedies: ['startTopology'],
-      about: id,
+      remedyTargetId: id,
     });
   throw new UnresolvedNodeName(name, matches, nodes);
 }
@@ -319,7 +322,7 @@ export const requiresClientCertificates = ({ nodes }: Pick<SpecAndNodes, 'nodes'
   nodes.some((node) => node.tls === 'mutual');
 
 /** Whether a topology has the nodes that the user asked for here. Having few of them is then no fault. */
-export const hasUserChosenNodeCounts = ({ origin, manual }: TopologySnapshot): boolean =>
+export const hasUserChosenNodeCounts = ({ origin, manualMode: manual }: TopologySnapshot): boolean =>
   origin === 'created' && manual === undefined;
 
 /** Whether the user gave a cluster's master no replica, or removed the last one. */
@@ -334,20 +337,20 @@ export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined
 export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter((node) => observedRole(node) === 'master');
 
-export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
-  'server' in answer ? answer.server.runId : undefined;
+export const runIdOf = ({ pollResult }: NodeSnapshot): string | undefined =>
+  'server' in pollResult ? pollResult.server.runId : undefined;
 
 /** Whether the node refuses us for lack of the right password. */
-export const refusesOurPassword = ({ answer }: Pick<NodeSnapshot, 'answer'>): boolean =>
-  answer.kind === 'unreachable' && answer.reason === 'auth';
+export const refusesOurPassword = ({ pollResult }: Pick<NodeSnapshot, 'pollResult'>): boolean =>
+  pollResult.kind === 'unreachable' && pollResult.reason === 'auth';
 
 /** The addresses that a node has for the other nodes of its topology. */
 export function peerAddressesOf({
-  answer,
+  pollResult,
 }: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {
-  if (answer.kind === 'sentinel') return answer.views.flatMap(serversInSentinelView);
-  if (answer.kind !== 'data') return [];
-  const { cluster, replication } = answer;
+  if (pollResult.kind === 'sentinel') return pollResult.masterViews.flatMap(serversInSentinelView);
+  if (pollResult.kind !== 'data') return [];
+  const { cluster, replication } = pollResult;
   if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);
   return replication.role === 'master'
     ? replication.replicas
@@ -373,10 +376,10 @@ export const masterInSentinelView = (
 
 /** The nodes that are meant to be sentinels, whether they respond or not. */
 export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended === 'sentinel');
+  nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
 
-export const sentinelViewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
-  answer.kind === 'sentinel' ? answer.views : [];
+export const sentinelViewsOf = ({ pollResult }: NodeSnapshot): readonly SentinelView[] =>
+  pollResult.kind === 'sentinel' ? pollResult.masterViews : [];
 
 /** The replica that a sentinel has chosen in its failover. */
 export const promotedReplicaIn = (view: SentinelView | undefined): SentinelReplica | undefined =>

@@ -8,7 +8,7 @@ import { type Text, text } from './text';
 export interface SpecProblem {
   readonly field: string;
   readonly severity: 'error' | 'warning';
-  readonly what: Text;
+  readonly message: Text;
 }
 
 /** Each node costs a connection and CPU time in every polling round: 1,000 would keep the extension host busy. */
@@ -40,8 +40,9 @@ export function specProblems(
 ): SpecProblem[] {
   const problems: SpecProblem[] = [];
   const addError = (field: string, what: Text | undefined) =>
-    what && problems.push({ field, severity: 'error', what });
-  const addWarning = (field: string, what: Text) => problems.push({ field, severity: 'warning', what });
+    what && problems.push({ field, severity: 'error', message: what });
+  const addWarning = (field: string, what: Text) =>
+    problems.push({ field, severity: 'warning', message: what });
 
   const checkMax = (field: string, value: number, max: number): void => {
     if (value > max) addError(field, text('Enter a whole number up to {0}.', String(max)));

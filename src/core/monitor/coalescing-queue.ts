@@ -6,13 +6,13 @@ export class CoalescingQueue {
   latestRun: Promise<void> = Promise.resolve();
   #isQueued = false;
 
-  constructor(private readonly task: () => Promise<void>) {}
+  constructor(private readonly callback: () => Promise<void>) {}
 
   /** Settles with the result of the first run that begins after this call. */
   enqueue(): Promise<void> {
     const startRun = (): Promise<void> => {
       this.#isQueued = false;
-      return this.task();
+      return this.callback();
     };
     if (!this.#isQueued) this.latestRun = this.latestRun.then(startRun, startRun);
     this.#isQueued = true;

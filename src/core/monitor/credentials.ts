@@ -70,8 +70,8 @@ export class Credentials {
     const engine = await this.options.connect();
     const topology = this.options.store.get(topologyId);
     if (topology?.origin === 'created') return this.#caCertificateOfCreatedTopology(engine, topology);
-    const node = topology?.nodes.find((n) => n.tls !== undefined && n.intended !== 'sentinel');
-    return topology && node && (await this.tlsIdentityOf(engine, node, topology))?.authority;
+    const node = topology?.nodes.find((n) => n.tls !== undefined && n.intendedRole !== 'sentinel');
+    return topology && node && (await this.tlsIdentityOf(engine, node, topology))?.caCertificate;
   }
 
   /**
@@ -84,7 +84,7 @@ export class Credentials {
     topology: TopologySnapshot,
   ): Promise<Login | undefined> {
     const loginOverride = this.#loginOverrides.get(topology.id);
-    if (loginOverride && node.intended !== 'sentinel') return loginOverride;
+    if (loginOverride && node.intendedRole !== 'sentinel') return loginOverride;
     const owningTopology = this.#findCreatedTopology(node);
     const createdTopology = owningTopology ?? (topology.origin === 'discovered' ? undefined : topology);
     if (!createdTopology) {
@@ -92,7 +92,10 @@ export class Credentials {
       rememberPasswords([login?.password], topologyAndNodeNames(topology));
       return login;
     }
-    const login = adminLogin(await this.#secretsOfCreatedTopology(engine, createdTopology), node.intended);
+    const login = adminLogin(
+      await this.#secretsOfCreatedTopology(engine, createdTopology),
+      node.intendedRole,
+    );
     return login ?? (createdTopology.spec?.auth === 'password' ? readSentinelLogin(engine, node) : undefined);
   }
 
@@ -109,11 +112,13 @@ export class Credentials {
     const createdTopology = topology.origin === 'created' ? topology : this.#findCreatedTopology(node);
     if (!createdTopology) return this.options.discovery.tlsIdentityOf(node);
     const authority = await this.#caCertificateOfCreatedTopology(engine, createdTopology);
-    return authority === undefined ? undefined : { authority, name: requireContainer(node).name };
+    return authority === undefined
+      ? undefined
+      : { caCertificate: authority, name: requireContainer(node).name };
   }
 
   /** Stores the secrets of a topology that is being created, so that they need not be read back. */
-  rememberSecrets(topologyId: string, { issuer, ...logins }: TopologySecrets): void {
+  rememberSecrets(topologyId: string, { certificateIssuer: issuer, ...logins }: TopologySecrets): void {
     this.#secrets.set(topologyId, Promise.resolve(logins));
     this.#caCertificates.set(topologyId, Promise.resolve(issuer?.certificate));
   }
@@ -138,7 +143,7 @@ export class Credentials {
     if (topology.spec?.auth === 'none') return {};
     const secrets = await readCached(this.#secrets, topology.id, () => readSecrets(engine, topology));
     rememberPasswords(
-      [secrets.password, ...Object.values(secrets.users ?? {})],
+      [secrets.password, ...Object.values(secrets.userPasswords ?? {})],
       topologyAndNodeNames(topology),
     );
     return secrets;
@@ -172,7 +177,7 @@ const topologyAndNodeNames = ({ name, nodes }: TopologySnapshot): string[] => [
  * sentinel accepts the password that it sends to others.
  */
 async function readSentinelLogin(engine: Engine, node: NodeSnapshot): Promise<Login | undefined> {
-  if (node.intended !== 'sentinel' || !node.container) return undefined;
+  if (node.intendedRole !== 'sentinel' || !node.container) return undefined;
   const conf = await readContainerFile(engine, node.container.id, SENTINEL_CONF_PATH);
   const lines = sentinelDirectivesIn(parseDirectives(conf?.toString('utf8') ?? ''));
   const password = lines.findLast(({ setting }) => setting === 'sentinel-pass')?.name;
@@ -200,7 +205,7 @@ async function readSecrets(engine: Engine, topology: TopologySnapshot): Promise<
   for (const { container } of topology.nodes.filter(hasContainer)) {
     const file = await readContainerFile(engine, container.id, `${DATA_DIR}/${USERS_FILE}`);
     const users = file && parseUsersFile(file.toString('utf8'));
-    if (users) return { users };
+    if (users) return { userPasswords: users };
     const conf = await readContainerFile(engine, container.id, `${DATA_DIR}/redis.conf`);
     const password = conf && requirepassIn(conf.toString('utf8'));
     if (password !== undefined) return { password };

@@ -1,8 +1,8 @@
-import type { ContainerRow } from '../docker/containers/container-row';
+import type { ContainerSummary } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import type { Log } from '../model/log';
 import type { Login } from '../model/secrets';
-import type { ContainerFacts, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { ContainerFacts, NodeSnapshot, PollResult, TopologySnapshot } from '../model/snapshot';
 import type { ConnectionPool } from '../redis/connection';
 import type { TlsIdentity } from '../redis/tls';
 import type { TlsFilePaths } from '../startup/configuration';
@@ -10,9 +10,9 @@ import type { TlsFilePaths } from '../startup/configuration';
 export interface DiscoverySettings {
   readonly enabled: boolean;
   /** Names of containers to ignore; `*` matches any characters. */
-  readonly ignore: readonly string[];
+  readonly ignorePatterns: readonly string[];
   /** Lists of the names of containers that form one topology each, whatever their servers say. */
-  readonly together?: readonly (readonly string[])[];
+  readonly containerGroups?: readonly (readonly string[])[];
 }
 
 /** Identifies a server in the way a snapshot does. */
@@ -54,7 +54,7 @@ export interface ServerDiscoverer {
    * Updates the known containers.
    * @param mayExamine whether new ones may be examined now
    */
-  updateContainers(rows: readonly ContainerRow[], mayExamine: boolean): void;
+  updateContainers(rows: readonly ContainerSummary[], mayExamine: boolean): void;
   /**
    * Waits for examinations in progress, for at most the given time, ms.
    * @param containerScope `all` includes containers whose command names no server, such as those with a process
@@ -64,7 +64,7 @@ export interface ServerDiscoverer {
   waitForExaminations(timeoutMs: number, containerScope?: 'likely' | 'all'): Promise<boolean>;
   /** The topologies formed by the discovered servers, according to their latest answers. */
   topologies(
-    rows: readonly ContainerRow[],
+    rows: readonly ContainerSummary[],
     createdTopologies: readonly TopologySnapshot[],
     previous: ReadonlyMap<string, TopologySnapshot>,
   ): TopologySnapshot[];
@@ -75,7 +75,7 @@ export interface ServerDiscoverer {
   /** The names of the stopped containers that seem to be servers. */
   readonly stoppedServerContainerNames: string[];
   /** Called when a server has answered, or failed to. */
-  onAnswer(node: ServerLocation, answer: NodeAnswer): void;
+  onPollResult(node: ServerLocation, pollResult: PollResult): void;
   /** The login for a server: entered by the user, or found in its configuration. */
   loginOf(node: ServerLocation): Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. @throws Failure */
@@ -83,11 +83,11 @@ export interface ServerDiscoverer {
   /** The paths of a server's TLS files in its container, if it uses TLS. */
   tlsFilesOf(node: ServerLocation): TlsFilePaths | undefined;
   /**
-   * Uses a login the user entered. {@link keepLogin} or {@link discardLogin} must follow, depending on whether it
+   * Uses a login the user entered. {@link saveLogin} or {@link discardLogin} must follow, depending on whether it
    * worked.
    */
   tryLogin(node: ServerLocation, login: Login): void;
-  keepLogin(node: ServerLocation): Promise<void>;
+  saveLogin(node: ServerLocation): Promise<void>;
   discardLogin(node: ServerLocation): void;
   /** Transfers a login to a recreated container with the same data. */
   copyLogin(node: ServerLocation, newContainerId: string): Promise<void>;

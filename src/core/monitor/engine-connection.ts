@@ -73,7 +73,7 @@ export class EngineConnection {
    * Subscribes to container events. Includes containers that this extension did not create only if discovery is
    * enabled.
    */
-  watch(): void {
+  watchEvents(): void {
     const engine = this.#engine;
     if (!engine) return;
     const { discovery, onEvent, onLeaseEvent } = this.options;
@@ -117,7 +117,7 @@ export class EngineConnection {
     const { createEngineClient, pingEngine } = await import('../docker/connect-engine');
     const engine = createEngineClient(endpoint);
     const cancelWakingNotice = startTimeout(timeLimits.engineCheck, () => {
-      if (!engine.local || closeCountAtStart !== this.#closeCount) return;
+      if (!engine.isLocal || closeCountAtStart !== this.#closeCount) return;
       const delay = text(
         'Waiting up to {0} for Docker, which may be waking up…',
         formatDuration(timeLimits.engineWaking),
@@ -132,7 +132,7 @@ export class EngineConnection {
         store.setEngineStatus({ kind: 'ready', name: engine.name, version });
         onEngineChange(engine);
         // Before the listing, which then also covers what happened until the events began to arrive.
-        this.watch();
+        this.watchEvents();
         await listAll();
       }
     } catch (error) {
@@ -172,7 +172,7 @@ export class EngineConnection {
 
   #onEventsConnected(engine: Engine): void {
     const { store, onEventsConnected } = this.options;
-    if (store.engine.kind !== 'ready')
+    if (store.engineStatus.kind !== 'ready')
       store.setEngineStatus({ kind: 'ready', name: engine.name, version: this.#version });
     onEventsConnected();
   }

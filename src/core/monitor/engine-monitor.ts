@@ -4,11 +4,11 @@ import { type EngineEndpoint, mayEngineExistAt } from '../docker/endpoint';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { isWaitingForDns } from '../docker/networks/name-lookups';
-import { shouldPoll } from '../model/answers/node-answers';
 import type { ContainerSettings } from '../model/container-settings';
 import { debugOnError, Failure, requireTopologyExists, warnOnError } from '../model/failure';
 import type { Log } from '../model/log';
 import { isRunningOrPaused } from '../model/node-presence';
+import { shouldPoll } from '../model/poll-results/poll-results';
 import type { TopologySecrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { text } from '../model/text';
@@ -63,11 +63,11 @@ export class EngineMonitor implements NodeProvisioner {
     this.hasEngine = async () => mayEngineExistAt(await (options.peekEndpoint ?? options.endpoint)());
     this.log = options.log;
     this.now = options.now ?? Date.now;
-    this.containerSettings = options.containers ?? (() => DEFAULT_CONTAINER_SETTINGS);
+    this.containerSettings = options.containerSettings ?? (() => DEFAULT_CONTAINER_SETTINGS);
     this.discovery = features.createDiscoverer({
       connections: this.#connections,
-      secrets: options.secrets ?? EMPTY_SECRET_STORE,
-      settings: options.discovery ?? (() => NO_DISCOVERY),
+      secrets: options.secretStore ?? EMPTY_SECRET_STORE,
+      settings: options.discoverySettings ?? (() => NO_DISCOVERY),
       log: this.log,
       now: this.now,
       onChange: () => this.#lister.scheduleListing(),
@@ -100,7 +100,7 @@ export class EngineMonitor implements NodeProvisioner {
         // The data that its nodes have discarded is judged next, so the backups that the operation has made must be
         // known.
         this.#lister.scheduleCatchUp();
-        await this.#lister.containers();
+        await this.#lister.listContainers();
         await this.queryNodes(topologyId);
       },
     });
@@ -108,7 +108,7 @@ export class EngineMonitor implements NodeProvisioner {
       ...context,
       endpoint: options.endpoint,
       onEngineChange: (engine) => this.#setEngine(engine),
-      listAll: () => this.#lister.everything(),
+      listAll: () => this.#lister.listEverything(),
       onEvent: (event) => {
         this.#events.emit(event);
         this.#lister.onEngineEvent(event);
@@ -145,27 +145,29 @@ export class EngineMonitor implements NodeProvisioner {
 
   /** Lists the engine's containers and queries every node. Resolves when both are done. */
   async refresh(): Promise<void> {
-    await this.relist();
+    await this.relistTopologies();
     await this.#poller.queryNow(this.store.topologies);
   }
 
   /** Lists the engine's containers again without querying the nodes. */
-  async relist(): Promise<void> {
+  async relistTopologies(): Promise<void> {
     const listsByConnecting = this.#engineConnection.isClosed;
     await this.connect();
-    if (!listsByConnecting) await this.#lister.everything();
+    if (!listsByConnecting) await this.#lister.listEverything();
     // A command that has just started has not been watching, and would take a killed creation for a running one.
     this.#initialCreationCheck ??= this.#lister
-      .waitForUncertainWork(
-        this.store.topologies.filter(({ state, temporary }) => state === 'creating' && !temporary),
+      .waitForUncertainOperations(
+        this.store.topologies.filter(
+          ({ state, temporaryState: temporary }) => state === 'creating' && !temporary,
+        ),
       )
       .catch(warnOnError(this.log, 'checking on creations'));
     await this.#initialCreationCheck;
   }
 
   /** {@inheritDoc UnfinishedWorkTracker.readWorkEndedCheck} */
-  async readWorkEndedCheck(topologyId: string): Promise<(lease: string) => boolean> {
-    return this.#lister.work.readWorkEndedCheck(await this.connect(), topologyId);
+  async readOperationEndedCheck(topologyId: string): Promise<(lease: string) => boolean> {
+    return this.#lister.unfinishedOperations.readOperationEndedCheck(await this.connect(), topologyId);
   }
 
   /**
@@ -173,25 +175,30 @@ export class EngineMonitor implements NodeProvisioner {
    * containers are listed again when the engine responds.
    */
   async relistAfterOperation(): Promise<void> {
-    await this.relist().catch(warnOnError(this.log, 'list after an operation'));
+    await this.relistTopologies().catch(warnOnError(this.log, 'list after an operation'));
   }
 
   /** Queries the nodes of one topology now, once it is known whether another process is still at work on it. */
   async queryNodes(topologyId: string): Promise<TopologySnapshot | undefined> {
-    await this.#lister.waitForUncertainWork(this.store.topologies.filter(({ id }) => id === topologyId));
+    await this.#lister.waitForUncertainOperations(
+      this.store.topologies.filter(({ id }) => id === topologyId),
+    );
     const topology = this.store.get(topologyId);
     if (topology) await this.#poller.queryNow([topology]);
     return this.store.get(topologyId);
   }
 
   /** `retry` asks once more if a node is unreachable, because its connection may just have ended. @throws Failure */
-  async query(topologyId: string, { relist = false, retry = false } = {}): Promise<TopologySnapshot> {
-    if (relist) await this.relist();
+  async queryNodesOrThrow(
+    topologyId: string,
+    { relist = false, retry = false } = {},
+  ): Promise<TopologySnapshot> {
+    if (relist) await this.relistTopologies();
     const topology = await this.queryNodes(topologyId);
-    if (!retry || topology?.nodes.every(({ answer }) => answer.kind !== 'unreachable'))
+    if (!retry || topology?.nodes.every(({ pollResult }) => pollResult.kind !== 'unreachable'))
       return requireTopologyExists(topology);
     await this.connect();
-    return this.query(topologyId);
+    return this.queryNodesOrThrow(topologyId);
   }
 
   /** {@inheritDoc NodePoller.hadAppendOnlyFile} */
@@ -232,7 +239,7 @@ export class EngineMonitor implements NodeProvisioner {
     const { id } = node.container;
     return {
       ...target,
-      isSentinel: node.intended === 'sentinel',
+      isSentinel: node.intendedRole === 'sentinel',
       isWaitingForDns: () => isWaitingForDns(engine, id),
     };
   }
@@ -244,7 +251,7 @@ export class EngineMonitor implements NodeProvisioner {
 
   /** Applies changed discovery settings: subscribes to events again, which also updates the list. */
   onDiscoverySettingsChange(): void {
-    this.#engineConnection.watch();
+    this.#engineConnection.watchEvents();
   }
 
   /** A connection to a node's server. @throws Failure if the node does not exist (any longer) */
@@ -304,7 +311,7 @@ export class EngineMonitor implements NodeProvisioner {
       return;
     }
     this.#relistTimer = setInterval(() => {
-      const listing = this.#lister.everything(this.#viewers.hasAny);
+      const listing = this.#lister.listEverything(this.#viewers.hasAny);
       listing.catch(debugOnError(this.log, 'list'));
     }, RELIST_INTERVAL_MS);
     this.#relistTimer.unref();
@@ -313,7 +320,7 @@ export class EngineMonitor implements NodeProvisioner {
   #findConnection(nodeId: string): NodeConnection | undefined {
     const target = this.targetTo(nodeId);
     const location = this.store.findNode(nodeId);
-    return target && location && this.#connections.to(connectionPoolKey(location.node), target);
+    return target && location && this.#connections.connectionTo(connectionPoolKey(location.node), target);
   }
 
   /**
@@ -329,7 +336,7 @@ export class EngineMonitor implements NodeProvisioner {
     const nodesOnMachine = viewedNodes.filter(
       ({ container }) => container?.machine === machine && shouldPoll(container),
     );
-    if (nodesOnMachine.some(({ answer }) => answer.kind !== 'unreachable')) return;
+    if (nodesOnMachine.some(({ pollResult }) => pollResult.kind !== 'unreachable')) return;
     this.#engineConnection.engine?.markMachineUnresponsive(machine);
     this.#lister.scheduleListing();
   }
@@ -351,11 +358,11 @@ export interface EngineMonitorOptions {
   /** Time between two rounds of polling, ms; default 1000. */
   readonly intervalMs?: () => number;
   /** Settings for discovering topologies that this extension did not create. Disabled by default. */
-  readonly discovery?: () => DiscoverySettings;
+  readonly discoverySettings?: () => DiscoverySettings;
   /** The user's settings for new containers, read for each one. */
-  readonly containers?: () => ContainerSettings;
-  readonly secrets?: SecretStore;
+  readonly containerSettings?: () => ContainerSettings;
+  readonly secretStore?: SecretStore;
   readonly otherMonitors?: () => readonly EngineMonitor[];
 }
 
-const NO_DISCOVERY: DiscoverySettings = { enabled: false, ignore: [] };
+const NO_DISCOVERY: DiscoverySettings = { enabled: false, ignorePatterns: [] };

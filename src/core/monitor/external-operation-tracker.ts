@@ -61,7 +61,7 @@ export class ExternalOperationTracker {
         state !== 'gone' &&
         !this.#operationsByHolder.has(holderDescription) &&
         parseOperationAnnouncement(holderDescription);
-      if (!announcement || announcement.origin === runningOperations.origin) continue;
+      if (!announcement || announcement.origin === runningOperations.originId) continue;
       const { topology, doing, effects } = announcement;
       this.#operationsByHolder.set(holderDescription, {
         topology,

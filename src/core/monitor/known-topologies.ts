@@ -11,7 +11,7 @@ export const findCreatedTopology = (monitor: TopologyReader, name: string): Topo
 /** A topology and the monitor of its engine. */
 export interface TopologyOnEngine {
   readonly topology: TopologySnapshot;
-  readonly on: EngineMonitor;
+  readonly monitor: EngineMonitor;
 }
 
 /**
@@ -22,7 +22,7 @@ export function topologiesOfAllEngines(monitor: EngineMonitor): TopologyOnEngine
   const seenIds = new Set<string>();
   return [monitor, ...monitor.otherMonitors]
     .flatMap((engineMonitor) =>
-      engineMonitor.store.topologies.map((topology) => ({ topology, on: engineMonitor })),
+      engineMonitor.store.topologies.map((topology) => ({ topology, monitor: engineMonitor })),
     )
     .filter(({ topology: { id } }) => !seenIds.has(id) && seenIds.add(id));
 }
@@ -41,7 +41,7 @@ export async function ensureTopologiesListed(monitor: EngineMonitor): Promise<vo
     await connectAndList(monitor);
   } catch (error) {
     await otherListings;
-    if (!monitor.otherMonitors.some(({ store }) => store.listed)) throw error;
+    if (!monitor.otherMonitors.some(({ store }) => store.hasBeenListed)) throw error;
     monitor.log.debug(`offering what the other engines have: ${errorMessage(error)}`);
   }
   await Promise.race([otherListings, sleep(OTHER_ENGINES_TIMEOUT_MS, undefined, { ref: false })]);
@@ -49,7 +49,7 @@ export async function ensureTopologiesListed(monitor: EngineMonitor): Promise<vo
 
 async function connectAndList(monitor: EngineMonitor): Promise<void> {
   await monitor.connect();
-  if (!monitor.store.listed) await monitor.refresh();
+  if (!monitor.store.hasBeenListed) await monitor.refresh();
 }
 
 interface EngineMonitors {
@@ -69,9 +69,11 @@ export function topologyOfFile(
 ): TopologyOnEngine | undefined {
   const topologiesWithName = all.flatMap(({ monitor: engineMonitor }) => {
     const topology = findCreatedTopology(engineMonitor, name);
-    return topology ? [{ topology, on: engineMonitor }] : [];
+    return topology ? [{ topology, monitor: engineMonitor }] : [];
   });
-  return topologiesWithName.find(({ topology }) => topology.file === fileId) ?? topologiesWithName[0];
+  return (
+    topologiesWithName.find(({ topology }) => topology.topologyFileId === fileId) ?? topologiesWithName[0]
+  );
 }
 
 /**
@@ -83,9 +85,11 @@ export async function findTopologyForFile(
   sessions: EngineMonitors,
   name: string,
   fileId: string,
-): Promise<{ readonly topology: TopologySnapshot | undefined; readonly on: EngineMonitor }> {
-  const [currentEngineResult] = await Promise.allSettled(sessions.all.map(({ monitor }) => monitor.relist()));
+): Promise<{ readonly topology: TopologySnapshot | undefined; readonly monitor: EngineMonitor }> {
+  const [currentEngineResult] = await Promise.allSettled(
+    sessions.all.map(({ monitor }) => monitor.relistTopologies()),
+  );
   const match = topologyOfFile(sessions, name, fileId);
   if (!match && currentEngineResult?.status === 'rejected') throw currentEngineResult.reason;
-  return match ?? { topology: undefined, on: sessions.main.monitor };
+  return match ?? { topology: undefined, monitor: sessions.main.monitor };
 }

@@ -24,15 +24,18 @@ export interface TopologyReader {
   readonly log: Log;
   now(): number;
   /** Lists the topologies again without querying their nodes. */
-  relist(): Promise<void>;
+  relistTopologies(): Promise<void>;
   /** Queries the nodes of one topology now. Undefined if it does not exist. */
   queryNodes(topologyId: string): Promise<TopologySnapshot | undefined>;
   /**
    * Like {@link queryNodes}, for a topology that has to exist.
-   * @param options `relist` lists the topologies first. `retry` asks once more if a node is unreachable
+   * @param options `relistTopologies` lists the topologies first. `retry` asks once more if a node is unreachable
    * @throws Failure
    */
-  query(topologyId: string, options?: { relist?: boolean; retry?: boolean }): Promise<TopologySnapshot>;
+  queryNodesOrThrow(
+    topologyId: string,
+    options?: { relistTopologies?: boolean; retry?: boolean },
+  ): Promise<TopologySnapshot>;
   /** Keeps a topology polled on behalf of a viewer, until it is called with undefined. */
   setViewing(viewerId: string, topologyId: string | undefined): void;
 }
@@ -72,7 +75,7 @@ export interface ServerAndContainerAccess extends RedisServerAccess, EngineAcces
   /** Lists the containers after an operation, whatever its result was. Never rejects. */
   relistAfterOperation(): Promise<void>;
   /** Returns a test for whether the process that held a lease on the topology has ended. */
-  readWorkEndedCheck(topologyId: string): Promise<(lease: string) => boolean>;
+  readOperationEndedCheck(topologyId: string): Promise<(lease: string) => boolean>;
   /** Whether a container's server had an append-only file when it last answered. */
   hadAppendOnlyFile(containerId: string): boolean | undefined;
 }
@@ -92,7 +95,7 @@ export interface NodeProvisioner extends ServerAndContainerAccess {
 
 /** What views and diagnostics need from an engine, or from the servers that are watched by address. */
 export interface TopologySource
-  extends Pick<RedisServerAccess, 'log' | 'relist' | 'queryNodes' | 'targetTo' | 'connectionTo'> {
+  extends Pick<RedisServerAccess, 'log' | 'relistTopologies' | 'queryNodes' | 'targetTo' | 'connectionTo'> {
   readonly store: TopologyStore;
   readonly now: () => number;
   /**

@@ -1,6 +1,6 @@
-import { shouldPoll, withViewsOfMasters } from '../model/answers/node-answers';
 import { withReplicaDelays } from '../model/health/replica-progress';
-import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import { shouldPoll, withViewsOfMasters } from '../model/poll-results/poll-results';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../model/snapshot';
 import { masterNameOf } from '../model/spec';
 import { requireContainer } from '../model/topology';
 import { deepEqual } from '../model/util/deep-equal';
@@ -80,17 +80,17 @@ export class NodePoller {
     const connection = shouldPoll(node.container) && this.options.connectionTo(node.id);
     if (!connection) return Promise.resolve();
     const query = queryNode(connection, serverKindOf(topology, node), this.options.now, timeLimits.poll)
-      .then((answer) => this.#storeAnswer(topology, node, answer))
+      .then((pollResult) => this.#storePollResult(topology, node, pollResult))
       .finally(() => this.#pendingQueries.delete(node.id));
     this.#pendingQueries.set(node.id, query);
     return query;
   }
 
   /** Stores an answer, provided that the queried container is still the node's and can still be reached. */
-  #storeAnswer(
+  #storePollResult(
     { id: topologyId, origin }: TopologySnapshot,
     queriedNode: NodeSnapshot,
-    answer: NodeAnswer,
+    pollResult: PollResult,
   ): void {
     const node = this.options.store.get(topologyId)?.nodes.find((n) => n.id === queriedNode.id);
     if (
@@ -100,15 +100,15 @@ export class NodePoller {
       !shouldPoll(node.container)
     )
       return;
-    if (answer.kind === 'data')
-      this.#appendOnlyByContainer.set(requireContainer(node).id, answer.server.appendOnlyFile);
-    const mergedAnswer = mergeWithPreviousAnswer(answer, node.answer);
+    if (pollResult.kind === 'data')
+      this.#appendOnlyByContainer.set(requireContainer(node).id, pollResult.server.isAofEnabled);
+    const mergedPollResult = mergeWithPreviousPollResult(pollResult, node.pollResult);
     this.options.store.updateNodes(topologyId, [
-      { ...node, answer: withViewsOfMasters(mergedAnswer, node.monitors) },
+      { ...node, pollResult: withViewsOfMasters(mergedPollResult, node.monitoredMasterNames) },
     ]);
     // Discovery needs all masters of a sentinel.
-    if (origin === 'discovered') this.options.discovery.onAnswer(node, mergedAnswer);
-    if (mergedAnswer.kind === 'unreachable' && node.answer.kind !== 'unreachable')
+    if (origin === 'discovered') this.options.discovery.onPollResult(node, mergedPollResult);
+    if (mergedPollResult.kind === 'unreachable' && node.pollResult.kind !== 'unreachable')
       this.options.onUnreachable?.(node);
   }
 }
@@ -126,30 +126,32 @@ export const pollIntervalMs = (intervalMs: number, nodeCount: number): number =>
  * the cluster as the same object if unchanged. Comparing or sending the answers of 100 nodes then does not require
  * going through 100 views of 100 nodes each.
  */
-export function mergeWithPreviousAnswer(answer: NodeAnswer, previous: NodeAnswer): NodeAnswer {
-  if (answer.kind === 'unreachable') {
-    const { unanswered, ...rest } = answer;
+export function mergeWithPreviousPollResult(pollResult: PollResult, previous: PollResult): PollResult {
+  if (pollResult.kind === 'unreachable') {
+    const { unanswered, ...rest } = pollResult;
     if (previous.kind !== 'unreachable')
       return unanswered && 'server' in previous
         ? { ...rest, unanswered: { ...unanswered, last: previous } }
-        : answer;
+        : pollResult;
     const { since } = previous;
     // A node that has refused us is not merely slow until it has answered again.
     if (!unanswered || !previous.unanswered) return { ...rest, since };
-    const forMs = answer.since + unanswered.forMs - since;
+    const forMs = pollResult.since + unanswered.forMs - since;
     return { ...rest, since, unanswered: { ...previous.unanswered, forMs } };
   }
-  if (answer.kind !== 'data' || previous.kind !== 'data') return answer;
+  if (pollResult.kind !== 'data' || previous.kind !== 'data') return pollResult;
   const { cluster } = previous;
-  const answerWithDelays = withReplicaDelays(answer, previous);
-  return cluster && deepEqual(answer.cluster, cluster) ? { ...answerWithDelays, cluster } : answerWithDelays;
+  const pollResultWithDelays = withReplicaDelays(pollResult, previous);
+  return cluster && deepEqual(pollResult.cluster, cluster)
+    ? { ...pollResultWithDelays, cluster }
+    : pollResultWithDelays;
 }
 
 function serverKindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {
   if (topology.origin === 'discovered') return { kind: 'unknown' };
   // In manual mode, the user may have typed any master name.
-  if (topology.manual && node.intended === 'sentinel') return { kind: 'unknown' };
-  return node.intended === 'sentinel'
-    ? { kind: 'sentinel', masters: [topology.spec ? masterNameOf(topology.spec) : topology.name] }
+  if (topology.manualMode && node.intendedRole === 'sentinel') return { kind: 'unknown' };
+  return node.intendedRole === 'sentinel'
+    ? { kind: 'sentinel', masterNames: [topology.spec ? masterNameOf(topology.spec) : topology.name] }
     : { kind: 'data', cluster: topology.shape === 'cluster' };
 }

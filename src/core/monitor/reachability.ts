@@ -54,8 +54,8 @@ export async function reachesOnlyPublishedPorts(
 
 /** Whether 127.0.0.1 leads to the ports of a new topology. Otherwise, it does not help if nodes announce it. */
 export const publishesOnLoopback = (monitor: ReachabilityContext, engine: Engine): boolean =>
-  engine.local &&
-  engine.machines.length === 0 &&
+  engine.isLocal &&
+  engine.respondingMachineNames.length === 0 &&
   ['127.0.0.1', '0.0.0.0'].includes(monitor.containerSettings().publishOn);
 
 /** This machine is in the engine's networks only if it can listen on their gateway's address. */
@@ -71,7 +71,7 @@ export async function canReachContainerAddresses(
   topologyId: string,
 ): Promise<boolean> {
   const [node] = monitor.store.get(topologyId)?.nodes ?? [];
-  const address = node && monitor.targetTo(node.id)?.address;
+  const address = node && monitor.targetTo(node.id)?.containerAddress;
   return address !== undefined && acceptsConnection(address);
 }
 

@@ -11,15 +11,15 @@ import { type Text, text } from '../model/text';
 const STABILIZATION_GRACE_MS = 20_000;
 
 const creationOperationOf = (topology: TopologySnapshot): RunningOperation => ({
-  doing: topology.manual ? text('Starting') : text('Being created'),
+  doing: topology.manualMode ? text('Starting') : text('Being created'),
   effects: topologyCreationEffects(topology),
   since: 0,
 });
 
 /** The operations of this and other processes. Each is kept until its servers have had time to stabilize. */
 export class RunningOperations {
-  /** Identifies the announcements of the operations that begin here, as their `origin`. */
-  readonly origin: string = randomUUID();
+  /** Identifies the announcements of the operations that begin here, as their `originId`. */
+  readonly originId: string = randomUUID();
   readonly #topologyIdByOperation = new Map<RunningOperation, string>();
 
   constructor(private readonly onChange: (topologyId: string) => void) {}
@@ -65,7 +65,8 @@ export class RunningOperations {
   recordCompletions(before: TopologySnapshot | undefined, after: TopologySnapshot): void {
     if (before?.state === 'creating' && after.state === 'complete')
       this.#keepDuringGracePeriod(after.id, creationOperationOf(after));
-    const joinedNodes = before?.joining?.filter(({ id }) => after.nodes.some((node) => node.id === id)) ?? [];
+    const joinedNodes =
+      before?.joiningNodes?.filter(({ id }) => after.nodes.some((node) => node.id === id)) ?? [];
     if (joinedNodes.length === 0) return;
     this.#keepDuringGracePeriod(after.id, {
       doing: text('Adding {0}', joinNames(joinedNodes)),

@@ -6,12 +6,12 @@ import type { Login } from '../model/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../model/snapshot';
 import { getOrCreate, memoizeByObject } from '../model/util/collections';
 import type { ServerTarget } from '../redis/dial';
-import { RouteProofs } from '../redis/route-proofs';
+import { VerifiedRoutes } from '../redis/route-proofs';
 import type { TlsIdentity } from '../redis/tls';
 import { timeLimits } from '../time-limits';
 
 /** What is known about the routes to each engine's servers. Dropped along with the engine's connection. */
-const routeProofsOf = memoizeByObject((_: Engine) => new RouteProofs());
+const routeProofsOf = memoizeByObject((_: Engine) => new VerifiedRoutes());
 
 /**
  * How many tunnels are opened at once on one machine. Each starts a program in a container. With a hundred at once on
@@ -29,7 +29,14 @@ export interface ReachableNode extends Pick<NodeSnapshot, 'name' | 'port'> {
 
 type ContainerRoutes = Pick<
   ContainerFacts,
-  'id' | 'ip' | 'publishedPort' | 'publishedOn' | 'networkId' | 'machine' | 'sharedNetwork' | 'loopback'
+  | 'id'
+  | 'ip'
+  | 'publishedPort'
+  | 'publishedHostIp'
+  | 'networkId'
+  | 'machine'
+  | 'sharedNetwork'
+  | 'alternateLoopbackIp'
 >;
 
 /**
@@ -45,12 +52,19 @@ export function buildServerTarget(
 ): ServerTarget {
   // Nothing proves who listens at an address outside the engine, so it is not dialed.
   if (!node.container)
-    return { key: node.name, name: node.name, published: undefined, openTunnel: undefined };
-  const { id, networkId, publishedPort, publishedOn = '', machine, loopback } = node.container;
+    return { routesKey: node.name, name: node.name, publishedAddress: undefined, openTunnel: undefined };
+  const {
+    id,
+    networkId,
+    publishedPort,
+    publishedHostIp: publishedOn = '',
+    machine,
+    alternateLoopbackIp: loopback,
+  } = node.container;
   const ip = addressInNetwork(node.container);
   // Published on another machine's loopback address. On this machine, that port may belong to something else.
-  const isOnRemoteLoopback = !engine.local && isLoopback(publishedOn);
-  const canUsePublishedAddress = engine.local || machine !== undefined;
+  const isOnRemoteLoopback = !engine.isLocal && isLoopback(publishedOn);
+  const canUsePublishedAddress = engine.isLocal || machine !== undefined;
   const host =
     canUsePublishedAddress && !WILDCARD_ADDRESSES.includes(publishedOn) ? publishedOn : engine.portHost;
   const containerHost = serverHostInsideContainer(node.port, node.container);
@@ -63,17 +77,19 @@ export function buildServerTarget(
       timeLimits.exec,
     );
   return {
-    key: `${id} ${ip} ${publishedPort}${loopback ? ` ${loopback}` : ''}`,
+    routesKey: `${id} ${ip} ${publishedPort}${loopback ? ` ${loopback}` : ''}`,
     name: node.name,
-    published: publishedPort === undefined || isOnRemoteLoopback ? undefined : { host, port: publishedPort },
-    address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
+    publishedAddress:
+      publishedPort === undefined || isOnRemoteLoopback ? undefined : { host, port: publishedPort },
+    containerAddress:
+      engine.isLocal && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
     openTunnel: () => openExecTunnel(engine, id, node.port, containerHost || undefined),
-    openNetworkTunnel: engine.local || !ip ? undefined : () => openExecTunnel(engine, id, node.port, ip),
+    openNetworkTunnel: engine.isLocal || !ip ? undefined : () => openExecTunnel(engine, id, node.port, ip),
     limitTunnels: getOrCreate(tunnelLimitsOf(engine), machine, () => pLimit(MAX_CONCURRENT_TUNNELS)),
     runContainerCli: (commands) => runCli('redis-cli', commands).catch(() => runCli('valkey-cli', commands)),
-    routeProofs: routeProofsOf(engine),
-    login: readLogin,
-    ...(readTlsIdentity && { tls: readTlsIdentity }),
+    verifiedRoutes: routeProofsOf(engine),
+    readLogin,
+    ...(readTlsIdentity && { readTlsIdentity }),
   };
 }
 

@@ -54,7 +54,7 @@ export class TopologyStore {
     this.annotator = createAnnotator(this);
   }
 
-  get engine(): EngineStatus {
+  get engineStatus(): EngineStatus {
     return this.#engineStatus;
   }
 
@@ -62,7 +62,7 @@ export class TopologyStore {
    * Whether the engine has been listed since it connected. Before that, an empty list does not mean that there is
    * nothing.
    */
-  get listed(): boolean {
+  get hasBeenListed(): boolean {
     return this.#hasBeenListed;
   }
 
@@ -106,7 +106,7 @@ export class TopologyStore {
   /** A node that has not joined yet, and its topology, by node id. */
   findJoiningNode(nodeId: string): { topology: TopologySnapshot; node: JoiningNode } | undefined {
     for (const topology of this.#topologies.values()) {
-      const node = topology.joining?.find((n) => n.id === nodeId);
+      const node = topology.joiningNodes?.find((n) => n.id === nodeId);
       if (node) return { topology, node };
     }
     return undefined;
@@ -197,10 +197,10 @@ export class TopologyStore {
     const { losses, unreplicatedWrites } = tracker.onSnapshot(topology, isPoll, circumstances);
     for (const loss of losses) this.#dataLost.emit({ topology, loss });
     const hasCurrentWriteCount = (node: NodeSnapshot): boolean =>
-      deepEqual(node.soleWrites, unreplicatedWrites.get(node.id));
+      deepEqual(node.unreplicatedWrites, unreplicatedWrites.get(node.id));
     if (topology.nodes.every(hasCurrentWriteCount)) return topology;
     const nodes = topology.nodes.map((node) =>
-      hasCurrentWriteCount(node) ? node : { ...node, soleWrites: unreplicatedWrites.get(node.id) },
+      hasCurrentWriteCount(node) ? node : { ...node, unreplicatedWrites: unreplicatedWrites.get(node.id) },
     );
     return { ...topology, nodes };
   }

@@ -10,10 +10,10 @@ import { type CommandChunks, pipeCommands } from './pipe';
 import { isReadOnlyCommand } from './read-only-commands';
 import {
   type BytesReply,
-  ConnectionLost,
+  ConnectionLostError,
   isIoredisReplyError,
   isReplyTimeout,
-  NoReply,
+  NoReplyError,
   type RedisCommand,
   type RedisReply,
   ServerError,
@@ -56,7 +56,7 @@ export class NodeConnection {
   }
 
   get key(): string {
-    return this.target.key;
+    return this.target.routesKey;
   }
 
   /** The route of the current or most recent connection. */
@@ -86,16 +86,16 @@ export class NodeConnection {
 
   /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
   async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<RedisReply> {
-    const [reply] = await this.runAll([args], timeoutMs);
+    const [reply] = await this.runAllOrThrow([args], timeoutMs);
     return reply ?? null;
   }
 
   /** Sends several commands in one pipeline. @throws NoRoute, NoReply, and the first ServerError */
-  async runAll(
+  async runAllOrThrow(
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.reply,
   ): Promise<RedisReply[]> {
-    return (await this.batch(commands, timeoutMs)).map((reply) => {
+    return (await this.runAllSettled(commands, timeoutMs)).map((reply) => {
       if (reply instanceof ServerError) throw reply;
       return reply;
     });
@@ -105,7 +105,7 @@ export class NodeConnection {
    * Sends several commands in one pipeline. A command that the server refuses yields a ServerError in its place.
    * @throws NoRoute, NoReply
    */
-  async batch(
+  async runAllSettled(
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.reply,
   ): Promise<(RedisReply | ServerError)[]> {
@@ -121,7 +121,7 @@ export class NodeConnection {
    * Redis 7.0, its event `+set` has the value. No ACL can withhold that event, because Lettuce subscribes to `*`.
    */
   async #wouldPublishPassword(): Promise<boolean> {
-    if (!(await this.target.login?.())?.isOptional) return false;
+    if (!(await this.target.readLogin?.())?.isOptional) return false;
     const server = parseServerFacts(parseInfo(String(await this.run(['INFO', 'server']))));
     return serverSupports(server, 'acl') && serverLacks(server, 'sentinelRedactsPassword');
   }
@@ -130,7 +130,7 @@ export class NodeConnection {
    * Like {@link runAllSettled}, but with bytes in both directions, for keys that may not be valid text.
    * @throws NoRoute, NoReply
    */
-  batchBytes(
+  runAllSettledAsBytes(
     commands: readonly RedisCommand[],
     timeoutMs = timeLimits.reply,
   ): Promise<(BytesReply | ServerError)[]> {
@@ -144,7 +144,7 @@ export class NodeConnection {
    * @returns the error replies
    * @throws NoRoute, NoReply
    */
-  pipe(commands: CommandChunks, count: number, timeoutMs: number): Promise<ServerError[]> {
+  pipeEncodedCommands(commands: CommandChunks, count: number, timeoutMs: number): Promise<ServerError[]> {
     return this.#pipeQueue(async () => {
       const client = await this.#getOrOpenClient(timeoutMs);
       return this.#awaitReplies(client, pipeCommands(client.stream, commands, count), timeoutMs);
@@ -167,7 +167,7 @@ export class NodeConnection {
       this.#retiredClients.add(client);
       // A poll that gives up must not cut off an operation that shares its connection and has more patience.
       if (!isLateExecutionHarmless()) client.redis.disconnect();
-      if (error instanceof NoReply) error.node ??= this.target.name;
+      if (error instanceof NoReplyError) error.node ??= this.target.name;
       throw error;
     } finally {
       const remainingCalls = (this.#pendingCallCounts.get(client) ?? 1) - 1;
@@ -190,7 +190,7 @@ export class NodeConnection {
         throw error;
     }
     return wait(Math.max(timeoutMs, DNS_LOOKUP_TIMEOUT_MS)).catch((error: unknown) => {
-      if (error instanceof NoReply) this.dnsStallDetector.ruleOutDnsStall();
+      if (error instanceof NoReplyError) this.dnsStallDetector.ruleOutDnsStall();
       throw error;
     });
   }
@@ -212,7 +212,7 @@ export class NodeConnection {
       // A half-closed connection would still accept commands.
       client.redis.disconnect();
       const cause = client.streamError() ?? error;
-      throw new ConnectionLost(`connection lost: ${tlsErrorMessage(cause)}`, { cause });
+      throw new ConnectionLostError(`connection lost: ${tlsErrorMessage(cause)}`, { cause });
     });
   }
 
@@ -236,7 +236,7 @@ export class NodeConnection {
   /** The current client, or a new one if there is none or its connection was closed. */
   async #getOrOpenClient(timeoutMs: number): Promise<RedisClient> {
     for (;;) {
-      if (this.#closed) throw new NoReply('the connection was closed');
+      if (this.#closed) throw new NoReplyError('the connection was closed');
       this.#clientPromise ??= this.#waitAllowingForDnsLookup(timeoutMs, (limitMs) =>
         openRedisClient(this.target, limitMs),
       );
@@ -261,9 +261,9 @@ export class ConnectionPool {
   readonly #byServer = new Map<string, NodeConnection>();
 
   /** The server's connection. Opens a new one if its routes have changed (another address or published port). */
-  to(key: string, target: ServerTarget): NodeConnection {
+  connectionTo(key: string, target: ServerTarget): NodeConnection {
     const existing = this.#byServer.get(key);
-    if (existing?.key === target.key) return existing;
+    if (existing?.key === target.routesKey) return existing;
     existing?.close();
     const connection = new NodeConnection(target);
     this.#byServer.set(key, connection);

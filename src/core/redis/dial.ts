@@ -6,7 +6,7 @@ import { errorMessage } from '../model/failure';
 import type { Login } from '../model/secrets';
 import { startTimeout, timeLimits } from '../time-limits';
 import { retry } from '../wait';
-import type { RouteProofs } from './route-proofs';
+import type { VerifiedRoutes } from './route-proofs';
 import type { TlsIdentity } from './tls';
 
 /** Why a route did not lead to the server. */
@@ -14,11 +14,11 @@ export interface FailedRoute {
   readonly route: RouteName;
   readonly why: string;
   /** `refused`: nothing is listening. `hungUp`: the connection was accepted and then closed without a reply. */
-  readonly how: 'refused' | 'hungUp' | 'unreachable';
+  readonly failureKind: 'refused' | 'hungUp' | 'unreachable';
 }
 
 /** No route led to the server. The message has the reason for each one. */
-export class NoRoute extends Error {
+export class NoRouteError extends Error {
   override readonly name = 'NoRoute';
   constructor(
     readonly target: string,
@@ -30,8 +30,11 @@ export class NoRoute extends Error {
   }
 
   /** The result of the last route that got far enough to tell. Later routes start closer to the server. */
-  get how(): FailedRoute['how'] {
-    return this.failedRoutes.findLast(({ how }) => how !== 'unreachable')?.how ?? 'unreachable';
+  get failureKind(): FailedRoute['failureKind'] {
+    return (
+      this.failedRoutes.findLast(({ failureKind: how }) => how !== 'unreachable')?.failureKind ??
+      'unreachable'
+    );
   }
 }
 
@@ -60,7 +63,7 @@ export type RouteName = (typeof ROUTE_NAMES)[number];
 /** A server and the routes that may lead to it. */
 export interface ServerTarget {
   /** Changes with the routes, so that connections over an old route are not reused. */
-  readonly key: string;
+  readonly routesKey: string;
   /** The node's name, for errors. */
   readonly name: string;
   /** The connection's name, if it has a special purpose: `TOPOLOGY_LAB_CLIENT_NAME`, a colon, and that purpose. */
@@ -70,11 +73,11 @@ export interface ServerTarget {
   /** For a server in a pod: a shell word that expands to its password there. */
   readonly passwordInPod?: string | undefined;
   /** Its published port on the engine's host, or the address at which it is watched. */
-  readonly published?: ServerAddress;
+  readonly publishedAddress?: ServerAddress;
   /** Whether `publishedAddress` is an address that the user gave, and not one that a server announced. */
   readonly isUserGivenAddress?: boolean;
   /** Its address in the container network with id `network`, if the engine may be on this machine. */
-  readonly address?: ServerAddress & { readonly network?: string | undefined };
+  readonly containerAddress?: ServerAddress & { readonly network?: string | undefined };
   /** Connects to the server's port through a program in the container, so it cannot lead to another server. */
   readonly openTunnel?: () => Promise<Duplex>;
   /** A tunnel to the container's network address instead of its loopback address. Only for engines on other machines. */
@@ -91,11 +94,11 @@ export interface ServerTarget {
   /** Limits how many tunnels are opened at once. Time limits start when a tunnel's turn has come. */
   readonly limitTunnels?: <T>(open: () => Promise<T>) => Promise<T>;
   /** What is known about the direct routes. Undefined if they need no proof. */
-  readonly routeProofs?: RouteProofs;
+  readonly verifiedRoutes?: VerifiedRoutes;
   /** Called for each new connection. Undefined if the server requires no login. */
-  readonly login?: () => Promise<Login | undefined>;
+  readonly readLogin?: () => Promise<Login | undefined>;
   /** Called for each new connection. Undefined if the server does not use TLS. */
-  readonly tls?: () => Promise<TlsIdentity | undefined>;
+  readonly readTlsIdentity?: () => Promise<TlsIdentity | undefined>;
   /** Whether the server is blocked in a name lookup. Asked when it has not replied in time. */
   readonly isWaitingForDns?: (() => Promise<boolean>) | undefined;
   /** Set with `isWaitingForDns`: a blocked replica is worth waiting for, but a blocked sentinel is not. */
@@ -114,11 +117,16 @@ export interface DirectRoute extends ServerAddress {
   /** Identifies the route among all known ones. */
   readonly key: string;
   /** Whether it is currently known to lead to the target's server and no other. */
-  readonly isProven: boolean;
+  readonly isVerified: boolean;
 }
 
 /** The direct routes to a server that are available from this machine. */
-export function directRoutesTo({ address, published, routeProofs, key }: ServerTarget): DirectRoute[] {
+export function directRoutesTo({
+  containerAddress: address,
+  publishedAddress: published,
+  verifiedRoutes: routeProofs,
+  routesKey: key,
+}: ServerTarget): DirectRoute[] {
   const toDirectRoute = (
     route: DirectRoute['route'],
     { host, port }: ServerAddress,
@@ -130,7 +138,7 @@ export function directRoutesTo({ address, published, routeProofs, key }: ServerT
       host,
       port,
       key: routeKey,
-      isProven: isKnownLocal || !routeProofs || routeProofs.isProven(routeKey),
+      isVerified: isKnownLocal || !routeProofs || routeProofs.isVerified(routeKey),
     };
   };
   return [
@@ -177,8 +185,8 @@ export async function openRoute(target: ServerTarget, route: DirectRoute | 'tunn
   }
   return retry(
     () => dialTcp(route.host, route.port),
-    (error) => toFailedRoute(route.route, error).how === 'refused',
-    { timeoutMs: route.isProven ? STARTUP_GRACE_MS : 0, everyMs: 15 },
+    (error) => toFailedRoute(route.route, error).failureKind === 'refused',
+    { timeoutMs: route.isVerified ? STARTUP_GRACE_MS : 0, intervalMs: 15 },
   );
 }
 
@@ -193,18 +201,18 @@ export function toFailedRoute(route: RouteName, error: unknown): FailedRoute {
     : /ECONNRESET|reset by peer/i.test(why)
       ? 'hungUp'
       : 'unreachable';
-  return { route, why, how: outcome };
+  return { route, why, failureKind: outcome };
 }
 
 /** Opens a stream over the first route that leads to the server, without sending anything. @throws NoRoute */
 export async function dialServer(target: ServerTarget): Promise<Duplex> {
   const failedRoutes: FailedRoute[] = [];
-  for (const route of [...directRoutesTo(target).filter((r) => r.isProven), 'tunnel'] as const) {
+  for (const route of [...directRoutesTo(target).filter((r) => r.isVerified), 'tunnel'] as const) {
     try {
       return await openRoute(target, route);
     } catch (error) {
       failedRoutes.push(toFailedRoute(route === 'tunnel' ? route : route.route, error));
     }
   }
-  throw new NoRoute(target.name, failedRoutes);
+  throw new NoRouteError(target.name, failedRoutes);
 }

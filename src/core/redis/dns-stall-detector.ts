@@ -31,7 +31,7 @@ export class DnsStallDetector {
   /** Records a data node's latest answer. */
   observe(facts: MasterFacts | ReplicaFacts): void {
     if (facts.role === 'master' || isIpAddress(facts.masterHost)) this.#stallLikelihood = 'none';
-    else this.#stallLikelihood = facts.link === 'down' ? 'expected' : 'possible';
+    else this.#stallLikelihood = facts.linkStatus === 'down' ? 'expected' : 'possible';
   }
 
   /** Whether a server that has been silent for this long should get {@link DNS_LOOKUP_TIMEOUT_MS} more. */

@@ -10,14 +10,14 @@ import {
   type DirectRoute,
   directRoutesTo,
   type FailedRoute,
-  NoRoute,
+  NoRouteError,
   openRoute,
   type RouteName,
   type ServerTarget,
   toFailedRoute,
 } from './dial';
-import { isIoredisReplyError, NoReply, NotRedis, ServerError, withReplyTimeout } from './reply';
-import { leadsToSameServer, type RouteProofs } from './route-proofs';
+import { isIoredisReplyError, NoReplyError, NotRedisError, ServerError, withReplyTimeout } from './reply';
+import { leadsToSameServer, type VerifiedRoutes } from './route-proofs';
 import { isTlsTrustError, startTls, type TlsIdentity } from './tls';
 
 /** The replies of a server without a password to AUTH (redis/src/acl.c, authCommand; before 6.0 networking.c). */
@@ -33,7 +33,7 @@ export interface RedisClient {
 }
 
 /** One route did not lead to a server; others may. */
-class RouteFailed extends Error {
+class RouteFailedError extends Error {
   constructor(
     readonly failedRoute: FailedRoute,
     override readonly cause: unknown,
@@ -49,23 +49,23 @@ class RouteFailed extends Error {
  * @throws NoRoute, NoReply, NotRedis, ServerError; Failure if the login or the certificates for TLS are not available
  */
 export async function openRedisClient(target: ServerTarget, timeoutMs: number): Promise<RedisClient> {
-  const { routeProofs } = target;
-  const identity = await target.tls?.();
+  const { verifiedRoutes: routeProofs } = target;
+  const identity = await target.readTlsIdentity?.();
   // Examining routes requires a program in the container. Concurrent connections share one search.
-  const pendingSearch = routeProofs?.pendingSearch(target.key);
+  const pendingSearch = routeProofs?.pendingSearch(target.routesKey);
   if (pendingSearch) await pendingSearch;
   const routes = directRoutesTo(target);
   const attempt: ConnectAttempt = { target, tlsIdentity: identity, timeoutMs, failedRoutes: [] };
   const untrustedRoutes: DirectRoute[] = [];
-  for (const route of routes.filter((r) => r.isProven || hasNamedCertificate(identity))) {
+  for (const route of routes.filter((r) => r.isVerified || hasNamedCertificate(identity))) {
     try {
       return await connectOverRoute(attempt, route);
     } catch (error) {
-      if (!(error instanceof RouteFailed)) throw error;
+      if (!(error instanceof RouteFailedError)) throw error;
       attempt.failedRoutes.push(error.failedRoute);
       // The other routes lead to the same server, so trying them would only bother it again.
-      if (route.isProven && isTlsTrustError(error))
-        throw new NoRoute(target.name, attempt.failedRoutes, error);
+      if (route.isVerified && isTlsTrustError(error))
+        throw new NoRouteError(target.name, attempt.failedRoutes, error);
       if (isTlsTrustError(error)) untrustedRoutes.push(route);
       routeProofs?.forget(route.key);
     }
@@ -73,12 +73,12 @@ export async function openRedisClient(target: ServerTarget, timeoutMs: number): 
   const unprovenRoutes = routes.filter((route) => routeProofs?.isDueForCheck(route.key));
   if (!routeProofs || unprovenRoutes.length === 0) return fallBackToTunnel(attempt, unprovenRoutes);
   try {
-    return await routeProofs.runSearch(target.key, () =>
+    return await routeProofs.runSearch(target.routesKey, () =>
       connectByProvingRoute(attempt, routeProofs, unprovenRoutes),
     );
   } catch (error) {
     // The routes lead to the right server, but it is not trusted. Until that changes, one route is enough to tell.
-    if (isTlsTrustError(error)) for (const route of untrustedRoutes) routeProofs.markProven(route.key);
+    if (isTlsTrustError(error)) for (const route of untrustedRoutes) routeProofs.markVerified(route.key);
     throw error;
   }
 }
@@ -104,16 +104,16 @@ const hasNamedCertificate = (identity: TlsIdentity | undefined) => identity?.nam
  */
 async function connectByProvingRoute(
   attempt: ConnectAttempt,
-  proofs: RouteProofs,
+  proofs: VerifiedRoutes,
   unprovenRoutes: readonly DirectRoute[],
 ): Promise<RedisClient> {
   const { target, tlsIdentity, failedRoutes } = attempt;
   let tunnelClient: RedisClient | undefined;
-  let tunnelError: NoRoute | undefined;
+  let tunnelError: NoRouteError | undefined;
   try {
     if (!target.avoidsTunnel) tunnelClient = await fallBackToTunnel(attempt, unprovenRoutes);
   } catch (error) {
-    if (!(error instanceof NoRoute)) throw error;
+    if (!(error instanceof NoRouteError)) throw error;
     tunnelError = error;
   }
   const listClients = async () => {
@@ -123,12 +123,12 @@ async function connectByProvingRoute(
   };
   for (const route of unprovenRoutes) {
     try {
-      if (!route.isProven && !hasNamedCertificate(tlsIdentity)) {
+      if (!route.isVerified && !hasNamedCertificate(tlsIdentity)) {
         const stream = await openRouteWithTlsIfUsed(attempt, route);
         const isSameServer = await leadsToSameServer(stream, listClients).finally(() => stream.destroy());
         if (!isSameServer) throw new Error(`${route.host}:${route.port} leads to another server`);
       }
-      proofs.markProven(route.key);
+      proofs.markVerified(route.key);
       const client = await connectOverRoute(attempt, route);
       tunnelClient?.redis.disconnect();
       return client;
@@ -139,12 +139,15 @@ async function connectByProvingRoute(
   }
   if (tunnelClient && !target.avoidsTunnel) return tunnelClient;
   tunnelClient?.redis.disconnect();
-  throw tunnelError ?? new NoRoute(target.name, failedRoutes);
+  throw tunnelError ?? new NoRouteError(target.name, failedRoutes);
 }
 
 const LIST_CLIENTS = ['CLIENT', 'LIST', 'TYPE', 'normal'] as const;
 
-async function listClientsWithContainerCli({ login, runContainerCli }: ServerTarget): Promise<string> {
+async function listClientsWithContainerCli({
+  readLogin: login,
+  runContainerCli,
+}: ServerTarget): Promise<string> {
   const auth = loginCommand(await login?.());
   const commands = [...(auth ? [auth] : []), LIST_CLIENTS];
   return (await runContainerCli?.(commands.map((args) => args.map(quoteConfigArg).join(' ')))) ?? '';
@@ -166,16 +169,16 @@ async function fallBackToTunnel(
   unprovenRoutes: readonly DirectRoute[],
 ): Promise<RedisClient> {
   const { target, failedRoutes } = attempt;
-  if (!target.openTunnel || target.avoidsTunnel) throw new NoRoute(target.name, failedRoutes);
+  if (!target.openTunnel || target.avoidsTunnel) throw new NoRouteError(target.name, failedRoutes);
   try {
     return await connectOverTunnel(attempt);
   } catch (error) {
-    if (!(error instanceof RouteFailed)) throw error;
+    if (!(error instanceof RouteFailedError)) throw error;
     const untriedRoutes = unprovenRoutes.filter(({ route }) => !failedRoutes.some((t) => t.route === route));
     const untriedFailures = await Promise.all(
       untriedRoutes.map((route) => explainUnprovenRoute(target, route)),
     );
-    throw new NoRoute(target.name, [...failedRoutes, ...untriedFailures, error.failedRoute], error);
+    throw new NoRouteError(target.name, [...failedRoutes, ...untriedFailures, error.failedRoute], error);
   }
 }
 
@@ -214,7 +217,7 @@ async function connectOverRoute(
   const timeoutMs =
     route === 'tunnel' ? Math.max(attempt.timeoutMs, timeLimits.handshake) : attempt.timeoutMs;
   const stream = await openRouteWithTlsIfUsed(attempt, route).catch((error: unknown) => {
-    throw new RouteFailed(toFailedRoute(name, error), error);
+    throw new RouteFailedError(toFailedRoute(name, error), error);
   });
   let streamError: Error | undefined;
   let protocolError: Error | undefined;
@@ -236,7 +239,8 @@ async function connectOverRoute(
   } catch (error) {
     redis.disconnect();
     stream.destroy();
-    if (error instanceof Failure || error instanceof NoReply || error instanceof NotRedis) throw error;
+    if (error instanceof Failure || error instanceof NoReplyError || error instanceof NotRedisError)
+      throw error;
     // What a server sends unasked, for example that it has too many clients, arrives as an error of the client.
     const serverMessage = isIoredisReplyError(error)
       ? error.message
@@ -244,14 +248,14 @@ async function connectOverRoute(
     if (serverMessage !== undefined && !PROTECTED_MODE_PATTERN.test(serverMessage))
       throw new ServerError(serverMessage);
     if (serverMessage === undefined && protocolError && !TLS_ALERT.test(protocolError.message))
-      throw new NotRedis(NOT_REDIS_MESSAGE, { cause: protocolError });
+      throw new NotRedisError(NOT_REDIS_MESSAGE, { cause: protocolError });
     const why = serverMessage ?? streamError ?? error;
-    throw new RouteFailed(
-      { ...toFailedRoute(name, why), ...(!streamError && { how: 'hungUp' }) },
+    throw new RouteFailedError(
+      { ...toFailedRoute(name, why), ...(!streamError && { failureKind: 'hungUp' }) },
       streamError ?? error,
     );
   }
-  if (route !== 'tunnel') target.routeProofs?.trackConnection(route.key, stream);
+  if (route !== 'tunnel') target.verifiedRoutes?.trackConnection(route.key, stream);
   return { redis, stream, route: name, streamError: () => streamError ?? protocolError };
 }
 
@@ -274,7 +278,7 @@ const NOT_REDIS_MESSAGE = 'it does not reply as a Redis or Valkey server does';
 async function checkProtocol(redis: Redis, timeoutMs: number): Promise<boolean> {
   try {
     const reply = await withReplyTimeout(timeoutMs, redis.call('PING'));
-    if (reply !== 'PONG') throw new NotRedis(NOT_REDIS_MESSAGE);
+    if (reply !== 'PONG') throw new NotRedisError(NOT_REDIS_MESSAGE);
     return true;
   } catch (error) {
     // Any other error comes from a server that requires a login, is busy or is still loading.
@@ -290,7 +294,7 @@ async function checkProtocol(redis: Redis, timeoutMs: number): Promise<boolean> 
 const UNKNOWN_USER_PATTERN = /^(WRONGPASS|ERR wrong number of arguments)/;
 
 async function logIn(redis: Redis, target: ServerTarget, timeoutMs: number): Promise<void> {
-  const login = await target.login?.();
+  const login = await target.readLogin?.();
   const command = loginCommand(login);
   if (!command) return;
   rememberPasswords([login?.password], [target.name, login?.user ?? '']);

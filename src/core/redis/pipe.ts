@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { ConnectionLost, ServerError } from './reply';
+import { ConnectionLostError, ServerError } from './reply';
 
 export type CommandChunks = readonly Buffer[] | AsyncIterable<Buffer>;
 
@@ -18,7 +18,7 @@ export function pipeCommands(stream: Duplex, commands: CommandChunks, count: num
     const errors: ServerError[] = [];
     let pendingReplies = count;
     let partialReply = Buffer.alloc(0);
-    const onClose = (): void => reject(new ConnectionLost('connection lost'));
+    const onClose = (): void => reject(new ConnectionLostError('connection lost'));
     const onData = (chunk: Buffer): void => {
       const replies = Buffer.concat([partialReply, chunk]);
       let start = 0;

@@ -4,7 +4,7 @@ import type { CommandArgs } from '../model/slots/key-positions';
 import { timeLimits } from '../time-limits';
 import type { ServerTarget } from './dial';
 import { openRedisClient, type RedisClient } from './open-client';
-import { ConnectionLost, isIoredisReplyError, ServerError, withReplyTimeout } from './reply';
+import { ConnectionLostError, isIoredisReplyError, ServerError, withReplyTimeout } from './reply';
 import { ProtocolError, parseRespInteger, RespTokenizer } from './tokenizer';
 
 /** @param offset the replication offset of the command's last byte */
@@ -60,7 +60,7 @@ export class ReplicationStreamParser extends RespTokenizer {
     this.#argCount = 0;
     const offset = this.#chunkOffset + this.position;
     const name = (args[0] ?? '').toUpperCase();
-    this.onCommand({ name, length: args.length, argAt: (index) => args[index] ?? '' }, offset);
+    this.onCommand({ name, argCount: args.length, argAt: (index) => args[index] ?? '' }, offset);
     this.#isDone = offset >= this.untilOffset;
     if (this.#isDone) this.stop();
   }
@@ -119,7 +119,9 @@ export class BacklogReader {
     return withReplyTimeout(timeLimits.slowReply, this.client.redis.call(name, ...args)).catch(
       (error: unknown) => {
         if (isIoredisReplyError(error)) throw new ServerError(error.message);
-        throw this.client.stream.destroyed ? new ConnectionLost('connection lost', { cause: error }) : error;
+        throw this.client.stream.destroyed
+          ? new ConnectionLostError('connection lost', { cause: error })
+          : error;
       },
     );
   }
@@ -138,6 +140,6 @@ function parseStream(stream: Duplex, parser: ReplicationStreamParser): Promise<v
       }
     });
     for (const listener of clientListeners) stream.off('data', listener);
-    stream.once('close', () => reject(new ConnectionLost('connection lost')));
+    stream.once('close', () => reject(new ConnectionLostError('connection lost')));
   });
 }

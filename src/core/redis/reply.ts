@@ -27,21 +27,21 @@ export const isLoadingError = (error: unknown): boolean =>
   error instanceof ServerError && error.code === 'LOADING';
 
 /** The server did not answer in time, although it was connected. */
-export class NoReply extends Error {
+export class NoReplyError extends Error {
   override readonly name = 'NoReply';
   /** The node's name, if known. Not part of the message, which is often shown beside that name. */
   node: string | undefined;
 }
 
 /** The connection broke before the answer arrived. */
-export class ConnectionLost extends NoReply {}
+export class ConnectionLostError extends NoReplyError {}
 
 /** Whether a server has kept its connection open, but not answered. */
 export const isReplyTimeout = (error: unknown): boolean =>
-  error instanceof NoReply && !(error instanceof ConnectionLost);
+  error instanceof NoReplyError && !(error instanceof ConnectionLostError);
 
 /** Whatever listens on the port does not speak the Redis protocol. */
-export class NotRedis extends Error {
+export class NotRedisError extends Error {
   override readonly name = 'NotRedis';
 }
 
@@ -51,7 +51,7 @@ export const isIoredisReplyError = (error: unknown): error is Error =>
 /** Resolves with the reply, or rejects if there is none in time. @throws NoReply */
 export function withReplyTimeout<T>(timeoutMs: number, reply: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const giveUp = () => reject(new NoReply(`no reply within ${timeoutMs} ms`));
+    const giveUp = () => reject(new NoReplyError(`no reply within ${timeoutMs} ms`));
     reply.then(resolve, reject).finally(startTimeout(timeoutMs, giveUp));
   });
 }

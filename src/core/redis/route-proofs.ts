@@ -12,8 +12,8 @@ const PROOF_GRACE_MS = 5000;
 /** How long to wait before examining a failed route again, ms. */
 const RECHECK_DELAY_MS = 1000;
 
-interface RouteProof {
-  open: number;
+interface VerifiedRoute {
+  openConnectionCount: number;
   /** When the last connection closed (performance.now()). */
   closedAt: number;
 }
@@ -23,14 +23,17 @@ interface RouteProof {
  * belong to something else: the engine may be forwarded, or another server's port may be published on a different
  * address.
  */
-export class RouteProofs {
-  readonly #proofsByRoute = new Map<string, RouteProof>();
+export class VerifiedRoutes {
+  readonly #proofsByRoute = new Map<string, VerifiedRoute>();
   readonly #failedAt = new Map<string, number>();
   readonly #searches = new Map<string, Promise<unknown>>();
 
-  isProven(routeKey: string): boolean {
+  isVerified(routeKey: string): boolean {
     const proof = this.#proofsByRoute.get(routeKey);
-    return proof !== undefined && (proof.open > 0 || performance.now() - proof.closedAt < PROOF_GRACE_MS);
+    return (
+      proof !== undefined &&
+      (proof.openConnectionCount > 0 || performance.now() - proof.closedAt < PROOF_GRACE_MS)
+    );
   }
 
   /** Whether an unproven route should be examined now. */
@@ -38,8 +41,8 @@ export class RouteProofs {
     return performance.now() - (this.#failedAt.get(routeKey) ?? Number.NEGATIVE_INFINITY) >= RECHECK_DELAY_MS;
   }
 
-  markProven(routeKey: string): void {
-    this.#proofsByRoute.set(routeKey, { open: 0, closedAt: performance.now() });
+  markVerified(routeKey: string): void {
+    this.#proofsByRoute.set(routeKey, { openConnectionCount: 0, closedAt: performance.now() });
     this.#failedAt.delete(routeKey);
   }
 
@@ -58,9 +61,9 @@ export class RouteProofs {
   trackConnection(routeKey: string, stream: Duplex): void {
     const proof = this.#proofsByRoute.get(routeKey);
     if (!proof) return;
-    proof.open++;
+    proof.openConnectionCount++;
     stream.once('close', () => {
-      proof.open--;
+      proof.openConnectionCount--;
       proof.closedAt = performance.now();
     });
   }

@@ -5,7 +5,7 @@ import { timeLimits } from '../time-limits';
 import { listenWithReconnect } from '../wait';
 import type { ServerTarget } from './dial';
 import { openRedisClient } from './open-client';
-import { isIoredisReplyError, NoReply, withReplyTimeout } from './reply';
+import { isIoredisReplyError, NoReplyError, withReplyTimeout } from './reply';
 
 interface SentinelEventHandlers {
   /** @param channel the event, such as `+sdown` */
@@ -65,7 +65,7 @@ async function listen(
     }, PING_INTERVAL_MS);
     await closed;
     cause = streamError() ?? cause;
-    throw new NoReply(cause === undefined ? 'connection lost' : errorMessage(cause), { cause });
+    throw new NoReplyError(cause === undefined ? 'connection lost' : errorMessage(cause), { cause });
   } finally {
     clearInterval(pingTimer);
     signal.removeEventListener('abort', close);

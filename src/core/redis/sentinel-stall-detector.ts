@@ -1,6 +1,6 @@
 import { scaleTimeout, timeLimits } from '../time-limits';
 import type { ServerTarget } from './dial';
-import { isReplyTimeout, NoReply, withReplyTimeout } from './reply';
+import { isReplyTimeout, NoReplyError, withReplyTimeout } from './reply';
 
 /** Between two lookups, a sentinel replies at once. ms */
 const STALLED_REPLY_TIMEOUT_MS = 200;
@@ -57,7 +57,7 @@ export class SentinelStallDetector {
       void timesOut(pendingReply).then(() => this.#overdueQueryCount--);
     }
     if (performance.now() - this.#lastDnsLookupAt > RECHECK_INTERVAL_MS) void this.#checkForDnsLookup();
-    throw new NoReply('it is waiting for a DNS server');
+    throw new NoReplyError('it is waiting for a DNS server');
   }
 
   #checkForDnsLookup(): Promise<void> {

@@ -14,7 +14,7 @@ import { startTimeout } from '../time-limits';
 /** How to verify a TLS server, and how to identify ourselves to it. Kept in memory only. */
 export interface TlsIdentity {
   /** The certificate of the authority that issued the server's certificate, in PEM. Empty for the authorities that Node trusts. */
-  readonly authority: string;
+  readonly caCertificate: string;
   /** For a server outside the engine: its certificate must be for one of these names or addresses. */
   readonly acceptedHosts?: readonly string[];
   /**
@@ -84,7 +84,7 @@ function nameCheckOptions({ name, acceptedHosts }: TlsIdentity): ConnectionOptio
 
 /** @throws TlsTrustError if a certificate or key cannot be read; the stream is then closed */
 function secureContextFor(
-  { authority, clientCertificate, acceptedHosts }: TlsIdentity,
+  { caCertificate: authority, clientCertificate, acceptedHosts }: TlsIdentity,
   stream: Duplex,
 ): SecureContext {
   try {

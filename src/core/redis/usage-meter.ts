@@ -31,7 +31,7 @@ interface PollReplies {
 /** The facts taken from CLIENT LIST. */
 interface ClientListSummary {
   readonly internalClientCount: number;
-  readonly sentinels: number;
+  readonly sentinelClientCount: number;
   readonly traffic?: SampleTrafficOptions | undefined;
   readonly hasSampleData?: boolean;
 }
@@ -60,7 +60,7 @@ export class ClientUsageMeter {
   readonly #replicatedCommands = new Set(REPLICATED_NON_WRITES);
   readonly #classifiedCommands = new Set(['ping', ...REPLICATED_NON_WRITES]);
   #isCommandInfoDenied = false;
-  #clientSummary: ClientListSummary = { internalClientCount: 1, sentinels: 0 };
+  #clientSummary: ClientListSummary = { internalClientCount: 1, sentinelClientCount: 0 };
   #clientsListedAt = Number.NEGATIVE_INFINITY;
   /** The server's counters at the last listing; undefined if that has to be repeated. */
   #countersAtListing: string | undefined;
@@ -73,7 +73,7 @@ export class ClientUsageMeter {
     const { at, info, server, commandStatsReply } = poll;
     const acceptedConnections = Number(info.get('total_connections_received') ?? 0);
     const clientCount = await this.#countClients(poll, acceptedConnections, send);
-    const { sentinels, traffic, hasSampleData } = this.#clientSummary;
+    const { sentinelClientCount: sentinels, traffic, hasSampleData } = this.#clientSummary;
     let rate: number | undefined;
     let writeCommands: number | undefined;
     if (typeof commandStatsReply === 'string') {
@@ -83,11 +83,11 @@ export class ClientUsageMeter {
       const replicated = info.get('role') === 'slave' ? this.#replicatedCommands : undefined;
       rate = this.#rateMeter.update({
         at,
-        calls,
+        callCounts: calls,
         acceptedConnections,
         clients: clientCount,
         sentinels,
-        replicated,
+        replicatedCommands: replicated,
       });
     }
     // Until there are two readings, only the server's own figure tells whether it is busy.
@@ -99,7 +99,7 @@ export class ClientUsageMeter {
       ...(traffic && { sampleTraffic: traffic }),
       ...(hasSampleData && { hasSampleData }),
       ...(commandStatsReply !== undefined && {
-        writes: parseWriteCounters(info, server.keys, writeCommands),
+        writeCounters: parseWriteCounters(info, server.keyCount, writeCommands),
       }),
     };
   }
@@ -132,7 +132,7 @@ export class ClientUsageMeter {
     ).length;
     this.#clientSummary = {
       internalClientCount: internalClients,
-      sentinels: clients.filter(({ name }) => /^sentinel-[\da-f]+-cmd$/.test(name)).length,
+      sentinelClientCount: clients.filter(({ name }) => /^sentinel-[\da-f]+-cmd$/.test(name)).length,
       traffic: clients.flatMap(({ name }) => parseTrafficSenderClientName(name) ?? []).at(-1),
       hasSampleData: typeof senderKeyBytes === 'number',
     };
@@ -184,7 +184,7 @@ const isDenied = ({ code }: ServerError): boolean => code === 'NOPERM' || code =
  * its clients get.
  */
 function mayHoldSenderKey({ info, server, cluster }: PollReplies): boolean {
-  if (server.keys === 0 || info.get('role') !== 'master') return false;
+  if (server.keyCount === 0 || info.get('role') !== 'master') return false;
   if (!cluster) return true;
   if (cluster.state !== 'ok' || cluster.open.some(({ slot }) => slot === SENDER_SLOT)) return false;
   const slots = cluster.peers.find(({ id }) => id === cluster.myId)?.slots ?? [];

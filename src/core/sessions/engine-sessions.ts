@@ -79,7 +79,7 @@ export class EngineSession extends MonitoringSession<EngineMonitor> {
 
   /** The engine's display name, or the requested context or address until it is known. */
   get name(): string {
-    const { engine } = this.monitor.store;
+    const { engineStatus: engine } = this.monitor.store;
     return (engine.kind === 'idle' ? '' : engine.name) || (this.requestedEngine ?? '');
   }
 
@@ -137,7 +137,7 @@ export class EngineSessions {
   }
 
   /** The engines, and the servers that are watched by address. */
-  get allWithWatchedAddresses(): readonly MonitoringSession[] {
+  get engineAndAddressSessions(): readonly MonitoringSession[] {
     return this.#watchedAddressSession ? [...this.#all, this.#watchedAddressSession] : this.#all;
   }
 
@@ -258,11 +258,11 @@ export class EngineSessions {
   }
 
   dispose(): void {
-    for (const session of this.allWithWatchedAddresses) session.dispose();
+    for (const session of this.engineAndAddressSessions) session.dispose();
   }
 
   #attach({ attach, disposables }: SessionAttachment): void {
-    for (const session of this.allWithWatchedAddresses)
+    for (const session of this.engineAndAddressSessions)
       if (!disposables.has(session)) disposables.set(session, attach(session));
   }
 }

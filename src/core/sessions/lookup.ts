@@ -24,9 +24,9 @@ const DISCOVERY_TIMEOUT_MS = 15_000;
 export async function relistAllEngines({ all }: EngineSessions): Promise<void> {
   const outcomes = await Promise.allSettled(
     all.map(async ({ monitor }) => {
-      await monitor.relist();
+      await monitor.relistTopologies();
       if (await monitor.discovery.waitForExaminations(scaleTimeout(DISCOVERY_TIMEOUT_MS), 'all'))
-        await monitor.relist();
+        await monitor.relistTopologies();
     }),
   );
   const failures = outcomes.flatMap((one) => (one.status === 'rejected' ? [one.reason as unknown] : []));

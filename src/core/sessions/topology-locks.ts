@@ -1,8 +1,8 @@
-import { containerNameBeforeSetAside } from '../docker/containers/container-row';
+import { originalNameOfReplacedContainer } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import type { OperationAnnouncement } from '../locks/announcement';
-import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../locks/lease';
+import { type Lease, LeaseLostError, LeaseTakenError, takeLease } from '../locks/lease';
 import { errorMessage, Failure, warnOnError } from '../model/failure';
 import { formatDuration } from '../model/format';
 import { createLockLostFailure, NEVER_ABORTED, type OperationContext } from '../model/operation-context';
@@ -20,11 +20,11 @@ interface LockHolder {
   /** ms since 1970. */
   readonly since: number;
   /** The window or process that runs it; undefined for this one. */
-  readonly place?: string;
+  readonly processDescription?: string;
 }
 
 /** How long an operation that has let go of its lock waits for another one that took it. */
-const RELOCK_RETRY = { timeoutMs: 60_000, everyMs: 200 };
+const RELOCK_RETRY = { timeoutMs: 60_000, intervalMs: 200 };
 
 /** Allows one operation at a time on a topology, across all windows and processes that use its engine. */
 export class TopologyLocks {
@@ -79,9 +79,13 @@ export class TopologyLocks {
         takeLease(engine, name, holderJson, {
           signal,
           onWaitForHolder: () =>
-            operation.step(text('Checking whether another operation on {0} is still running', topology.name)),
+            operation.reportStep(
+              text('Checking whether another operation on {0} is still running', topology.name),
+            ),
         }).catch((error: unknown) => {
-          throw error instanceof LeaseTaken ? busyFailure(topology, parseLockHolder(error.holder)) : error;
+          throw error instanceof LeaseTakenError
+            ? busyFailure(topology, parseLockHolder(error.holder))
+            : error;
         });
       // Taking a lease fails while its holder is alive, and keeps one that was only suspended from continuing.
       const assertNoOverlappingLocks = async (signal: AbortSignal): Promise<void> => {
@@ -145,7 +149,7 @@ async function assertLeaseHeld(
   try {
     await lease.assertHeld();
   } catch (error) {
-    if (error instanceof LeaseLost) throw createLockLostFailure(id, name);
+    if (error instanceof LeaseLostError) throw createLockLostFailure(id, name);
     throw new Failure(
       text(
         'This operation was stopped, because it could not make sure that no other operation is changing {0}',
@@ -165,7 +169,10 @@ export class TopologyBusyFailure extends Failure {
   blockingOperation: Text | undefined;
 }
 
-function busyFailure({ name }: TopologySnapshot, { doing, since, place }: LockHolder): TopologyBusyFailure {
+function busyFailure(
+  { name }: TopologySnapshot,
+  { doing, since, processDescription: place }: LockHolder,
+): TopologyBusyFailure {
   const ago = formatDuration(Math.max(0, Date.now() - since));
   const failure = new TopologyBusyFailure(text('{0} is busy: {1}', name, doing), {
     next:
@@ -186,7 +193,7 @@ function parseLockHolder(json: string): LockHolder {
   return {
     doing: isText(fields.doing) ? fields.doing : text('another operation'),
     since: Number(fields.since) || Date.now(),
-    place: String(fields.place ?? '?'),
+    processDescription: String(fields.place ?? '?'),
   };
 }
 
@@ -203,7 +210,7 @@ function lockName({ id, origin, nodes }: TopologySnapshot): string {
 /** A container that is being replaced has a temporary name. It counts under the name that its replacement gets. */
 function containerNamesOf(nodes: readonly NodeSnapshot[]): string[] {
   return nodes.flatMap(({ container }) =>
-    container ? (containerNameBeforeSetAside(container.name, container.id) ?? container.name) : [],
+    container ? (originalNameOfReplacedContainer(container.name, container.id) ?? container.name) : [],
   );
 }
 
@@ -219,7 +226,7 @@ async function findOverlappingLocks(
 ): Promise<string[]> {
   if (topology.origin !== 'discovered') return [];
   // Sentinels may also monitor other topologies, which need not wait for this one.
-  const dataNodes = topology.nodes.filter(({ intended }) => intended !== 'sentinel');
+  const dataNodes = topology.nodes.filter(({ intendedRole: intended }) => intended !== 'sentinel');
   const nodes = dataNodes.length > 0 ? dataNodes : topology.nodes;
   const names = new Set(containerNamesOf(nodes));
   const overlaps = (holder: unknown): boolean =>

@@ -47,9 +47,9 @@ export interface KnownServerStart {
   /** The program and its arguments; undefined if the image's scripts decide them. */
   readonly command: readonly TracedWord[] | undefined;
   /** Its configuration file, and whether a script writes that at each start. */
-  readonly file: { readonly path: string; readonly isWrittenByScript: boolean } | undefined;
-  readonly variables: BitnamiVariables | undefined;
-  readonly folder: string;
+  readonly configFile: { readonly path: string; readonly isWrittenByScript: boolean } | undefined;
+  readonly bitnamiVariables: BitnamiVariables | undefined;
+  readonly workingDir: string;
   /** The name of the variable whose words the image appends to the server's arguments, whether or not it is set. */
   readonly extraFlagsVariable: string | undefined;
   /** Whether a shell stays between the server and the stop signal; undefined if that depends on the shell. */
@@ -73,7 +73,7 @@ export type NonServerOrUnknownStart =
       readonly kind: 'script';
       readonly why: Text;
       readonly span: SourceSpan | undefined;
-      readonly fault?: StartMistake | undefined;
+      readonly mistake?: StartMistake | undefined;
     }
   /** The server's configuration file. */
   | {
@@ -95,31 +95,31 @@ export function analyzeContainerStart(
     return interpretStart(container, budget);
   } catch (error) {
     if (!(error instanceof UnknownStartError)) throw error;
-    return { kind: 'script', why: error.why, span: error.span, fault: error.fault };
+    return { kind: 'script', why: error.why, span: error.span, mistake: error.mistake };
   }
 }
 
 export const initialShellState = ({
   environment,
-  folder,
-}: Pick<ContainerDefinition, 'environment' | 'folder'>): ShellState => ({
+  workingDir: folder,
+}: Pick<ContainerDefinition, 'environment' | 'workingDir'>): ShellState => ({
   ...newShellState(environment),
   args: [],
-  folder,
-  files: new Map(),
+  workingDir: folder,
+  changedFiles: new Map(),
   hasStartedServer: false,
 });
 
 export const initialShellContext = (): ShellContext => ({
   dialect: 'sh',
-  open: [],
+  pathsOpenForWriting: [],
   isCondition: false,
   isLastCommand: false,
   isBehindShell: false,
   isInPipeline: false,
   isViaEntryPoint: false,
   callDepth: 0,
-  exit: { outcome: {} },
+  shellExit: { outcome: {} },
 });
 
 /** @returns the state in which the container's command has succeeded; undefined if it cannot */
@@ -132,9 +132,9 @@ function evaluateContainerCommand(simulation: ShellSimulation): ShellState | und
     state,
     context: initialShellContext(),
     span: undefined,
-    run: simulation,
+    simulation,
   };
-  return evaluateProgram(container.command, call).ok;
+  return evaluateProgram(container.command, call).stateOnSuccess;
 }
 
 function failsIfClusterExists(container: ContainerDefinition, budget: StepBudget): boolean {
@@ -149,7 +149,7 @@ function interpretStart(
 ): KnownServerStart | NonServerOrUnknownStart {
   const simulation = new ShellSimulation(container, budget, evaluateShellCommand);
   const successState = evaluateContainerCommand(simulation);
-  const [launch, ...others] = simulation.servers;
+  const [launch, ...others] = simulation.serverLaunches;
   const [creator] = simulation.clusterCreators;
   if (!launch) {
     const differsFromFirstCreator = ({ words }: ProgramLaunch) =>
@@ -201,7 +201,7 @@ function analyzeDirectStart(
   const folder = simulation.resolvePath(state, toUntracedWord('.'));
   const path = configFileArg && simulation.resolvePath(state, configFileArg);
   const file = path === undefined ? undefined : simulation.fileState(state, path);
-  const isWrittenByScript = path !== undefined && state.files.has(path);
+  const isWrittenByScript = path !== undefined && state.changedFiles.has(path);
   if (path !== undefined && file?.kind !== 'text') {
     if (!isWrittenByScript)
       return {
@@ -225,9 +225,9 @@ function analyzeDirectStart(
     isSentinel: isSentinelCommand([...words, ...flags]),
     directives: expandIncludes(directives, state, simulation),
     command: words,
-    file: path === undefined ? undefined : { path, isWrittenByScript },
-    variables: undefined,
-    folder,
+    configFile: path === undefined ? undefined : { path, isWrittenByScript },
+    bitnamiVariables: undefined,
+    workingDir: folder,
     extraFlagsVariable,
     isBehindShell,
     waitsForMaster: false,
@@ -264,10 +264,10 @@ function expandIncludes(
       const name = first?.value.toLowerCase();
       if (name === 'dir' && value) {
         const isFolderKnown =
-          isFullyKnownWord(value) && (state.folder !== undefined || value.value.startsWith('/'));
+          isFullyKnownWord(value) && (state.workingDir !== undefined || value.value.startsWith('/'));
         state = {
           ...state,
-          folder: isFolderKnown ? resolveContainerPath(state.folder ?? '/', value.value) : undefined,
+          workingDir: isFolderKnown ? resolveContainerPath(state.workingDir ?? '/', value.value) : undefined,
         };
       }
       if (name !== 'include') {
@@ -303,7 +303,7 @@ function readOptionalImageFile(
 ): TracedFileContent | undefined {
   const file: ContainerFileState = simulation.fileState(state, path);
   if (file.kind === 'text') return file.content;
-  if (state.files.has(path) || simulation.container.mountAt(path)?.target === path)
+  if (state.changedFiles.has(path) || simulation.container.mountAt(path)?.target === path)
     throw new UnknownStartError(text('{0} is missing or cannot be read', path), undefined, {
       kind: 'unreadFile',
       path,
@@ -333,7 +333,7 @@ function analyzeRedisStackStart(
     toUntracedWord,
   );
   const start = analyzeDirectStart(
-    { ...launch, state: { ...launch.state, folder: '/opt/redis-stack' } },
+    { ...launch, state: { ...launch.state, workingDir: '/opt/redis-stack' } },
     words,
     simulation,
   );
@@ -357,7 +357,8 @@ function analyzeBitnamiStart(
   const isEnvironmentChanged = [...environment].some(
     ([name, value]) => container.environment.get(name) !== value,
   );
-  if (isEnvironmentChanged || state.files.size > 0) throw unsupportedCommandError(words[0]?.spanWithQuotes);
+  if (isEnvironmentChanged || state.changedFiles.size > 0)
+    throw unsupportedCommandError(words[0]?.spanWithQuotes);
   const hasStandardScriptPaths = [...image.defaults.cmd, '/run.sh'].includes(words[0]?.value ?? '');
   const variables = new BitnamiVariables(image, container, hasStandardScriptPaths);
   const { product, kind, configFile } = image;
@@ -368,7 +369,7 @@ function analyzeBitnamiStart(
       : `${mountedFolder}/${product}.conf`;
   const mountedConfig = readOptionalImageFile(path, launch, simulation);
   // The scripts edit these in place, and only in the lines that are there.
-  if (container.isReplaced(configFile) || (mountedConfig && kind === 'cluster'))
+  if (container.isImageFileReplaced(configFile) || (mountedConfig && kind === 'cluster'))
     throw new UnknownStartError(text('the image edits a configuration file of yours at each start'));
   const overridesPath = variables.value('OVERRIDES_FILE') || `${mountedFolder}/overrides.conf`;
   const overridesConfig =
@@ -393,9 +394,9 @@ function analyzeBitnamiStart(
     isSentinel: kind === 'sentinel',
     directives: expandIncludes(directives, state, simulation),
     command: undefined,
-    file: mountedConfig && kind === 'sentinel' ? { path, isWrittenByScript: false } : undefined,
-    variables: mountedConfig ? undefined : variables,
-    folder: simulation.resolvePath(state, toUntracedWord('.')),
+    configFile: mountedConfig && kind === 'sentinel' ? { path, isWrittenByScript: false } : undefined,
+    bitnamiVariables: mountedConfig ? undefined : variables,
+    workingDir: simulation.resolvePath(state, toUntracedWord('.')),
     extraFlagsVariable: image.extraFlagsVariable,
     isBehindShell: launch.isBehindShell,
     waitsForMaster: kind === 'data' && !mountedConfig,
@@ -417,7 +418,7 @@ function generatedDirectives(
 ): TracedDirective[] {
   const { product, kind, configFile } = variables.image;
   const previousConfig =
-    simulation.container.isRestart && kind !== 'sentinel'
+    simulation.container.hasRunBefore && kind !== 'sentinel'
       ? simulation.fileState(state, configFile)
       : undefined;
   if (previousConfig?.kind === 'text') {

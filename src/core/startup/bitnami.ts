@@ -13,7 +13,7 @@ import {
 import { splitFields } from './shell/expand';
 import { type TracedText, type TracedWord, toTracedWord, toUntracedWord, tracedTextToString } from './traced';
 import { SCRIPT_LIMITS, UnknownStartError } from './unknown';
-import { hasUnknownChars, unknownSingleValue } from './unknown-text';
+import { hasUnknownChars, unknownWordPlaceholder } from './unknown-text';
 
 /** For each value of a directive: its variable, and its default. Without a value, there is no directive. */
 type DirectiveVariables = readonly (readonly [name: string, fallback?: string])[];
@@ -75,7 +75,7 @@ const isYes = (value: string): boolean => /^(?:1|yes|true)$/i.test(value);
 
 export class BitnamiVariables {
   readonly #directiveTable: DirectiveTable;
-  readonly #readFile: ContainerDefinition['file'];
+  readonly #readFile: ContainerDefinition['fileStateAt'];
   readonly environment: TracedEnvironment;
 
   /**
@@ -85,7 +85,11 @@ export class BitnamiVariables {
    */
   constructor(
     readonly image: BitnamiImage,
-    { environment, file, masterName = bitnamiDefaultMasterName(image.product) }: ContainerDefinition,
+    {
+      environment,
+      fileStateAt: file,
+      masterName = bitnamiDefaultMasterName(image.product),
+    }: ContainerDefinition,
     readonly hasStandardScriptPaths: boolean,
   ) {
     this.environment = environment;
@@ -137,7 +141,7 @@ export class BitnamiVariables {
     if (path === '') return this.environment.get(bitnamiVariableName(this.image, name)) ?? [];
     const file = this.#readFile(path);
     if (file.kind !== 'text' || contentLength(file.content) > SCRIPT_LIMITS.script)
-      return unknownSingleValue();
+      return unknownWordPlaceholder();
     const chars = contentChars(file.content);
     return chars.slice(0, chars.findLastIndex(({ char }) => char !== '\n') + 1);
   }
@@ -147,7 +151,7 @@ export class BitnamiVariables {
     const chars = this.tracedValue(name);
     if (hasUnknownChars(chars))
       throw new UnknownStartError(
-        chars.some(({ unset }) => unset)
+        chars.some(({ unsetVariableName: unset }) => unset)
           ? text('a variable is not set')
           : text('a variable of the image is in a file that cannot be read'),
       );
@@ -175,7 +179,7 @@ export class BitnamiVariables {
         ([valueName, fallback]) => this.#valueAsWord(valueName, fallback) ?? [],
       );
       if (directive === 'cluster-announce-ip' && hasDynamicIp)
-        return this.#directive(variable, directive, toTracedWord(unknownSingleValue()));
+        return this.#directive(variable, directive, toTracedWord(unknownWordPlaceholder()));
       return values.length > 0
         ? this.#directive(variable, directive, ...values)
         : this.#defaultDirectives(directive, variable);
@@ -190,7 +194,7 @@ export class BitnamiVariables {
   /** Without these variables, a node announces its own address, and the port of its master. */
   #defaultDirectives(directive: string, variable: string): TracedDirective[] {
     if (directive === 'replica-announce-ip')
-      return [this.#directive(variable, directive, toTracedWord(unknownSingleValue()))];
+      return [this.#directive(variable, directive, toTracedWord(unknownWordPlaceholder()))];
     if (directive !== 'replica-announce-port') return [];
     const port = this.#valueAsWord('MASTER_PORT_NUMBER', DEFAULTS.masterPort);
     // The port on which it listens is what it would announce anyway.
@@ -253,7 +257,7 @@ export class BitnamiVariables {
     if (tracedTextToString(chars) === '')
       return fallback === undefined ? undefined : toUntracedWord(fallback);
     // Only recent versions of the scripts put quotes around a value.
-    return toTracedWord(/[\s"'\\]/.test(tracedTextToString(chars)) ? unknownSingleValue(chars) : chars);
+    return toTracedWord(/[\s"'\\]/.test(tracedTextToString(chars)) ? unknownWordPlaceholder(chars) : chars);
   }
 
   /**

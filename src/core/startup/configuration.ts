@@ -14,22 +14,22 @@ export interface ServerConfiguration {
   readonly login: Login | undefined;
   /** The path of its ACL file, as configured. */
   readonly aclFile: string | undefined;
-  readonly follows: { readonly ip: string; readonly port: number } | undefined;
+  readonly replicaOf: { readonly ip: string; readonly port: number } | undefined;
   /**
    * The file where a cluster node stores its view of the cluster; relative to `dataFolder` unless it starts with a
    * slash.
    */
-  readonly clusterFile: string | undefined;
+  readonly clusterConfigFile: string | undefined;
   /** The name of its snapshot, in `dataFolder`. */
-  readonly snapshotFile: string;
+  readonly rdbFileName: string;
   /** The list of the parts of its append-only file, in `dataFolder`. */
   readonly appendOnlyManifest: string;
-  readonly folder: string | undefined;
+  readonly dataFolder: string | undefined;
   /** How it keeps its data on disk; undefined if another file, which it includes, may decide. */
   readonly persistence: Persistence | undefined;
   readonly tls: TlsDirectives | undefined;
   /** The masters that a sentinel monitors. */
-  readonly monitors: readonly MonitoredMaster[];
+  readonly monitoredMasters: readonly MonitoredMaster[];
 }
 
 /**
@@ -48,17 +48,17 @@ export function parseServerConfiguration(content: string): ServerConfiguration {
     port: parsePort(lastValues('port')?.[0]),
     login: findLogin(directives),
     aclFile: lastValues('aclfile')?.[0] || undefined,
-    follows: masterPort === undefined ? undefined : { ip: host, port: masterPort },
-    clusterFile: inCluster ? (lastValues('cluster-config-file')?.[0] ?? 'nodes.conf') : undefined,
-    snapshotFile: lastValues('dbfilename')?.[0] ?? 'dump.rdb',
+    replicaOf: masterPort === undefined ? undefined : { ip: host, port: masterPort },
+    clusterConfigFile: inCluster ? (lastValues('cluster-config-file')?.[0] ?? 'nodes.conf') : undefined,
+    rdbFileName: lastValues('dbfilename')?.[0] ?? 'dump.rdb',
     appendOnlyManifest: `${appendOnlyFolder}/${appendOnlyName}.manifest`,
-    folder: lastValues('dir')?.[0],
+    dataFolder: lastValues('dir')?.[0],
     persistence: lastValues('include')
       ? undefined
       : persistenceIn(lastValues('appendonly')?.[0], lastValues('save')?.[0]),
     tls: readTlsDirectives(directives),
     // With $HOST empty, `sentinel monitor m $HOST 6379 2` would read as host 6379 and port 2. So a line needs its quorum.
-    monitors: sentinelDirectivesIn(directives).flatMap(
+    monitoredMasters: sentinelDirectivesIn(directives).flatMap(
       ({ setting, name, values: [ip = '', port, quorum] }) =>
         setting === 'monitor' && quorum !== undefined ? { name, ip, port: Number(port) } : [],
     ),
@@ -135,13 +135,13 @@ export interface TlsDirectives {
 
 export interface TlsFilePaths {
   /** The authority's certificate, or else the server's own certificate, which may be self-signed. */
-  readonly authority: string | undefined;
+  readonly caCertificate: string | undefined;
   /**
    * The certificate that the server presents as a client, which we can present to it in turn. Undefined if it does not
    * require client certificates.
    */
-  readonly own: ClientCertificateFiles | undefined;
-  readonly mutual: boolean;
+  readonly clientCertificate: ClientCertificateFiles | undefined;
+  readonly requiresClientCertificate: boolean;
 }
 
 interface ClientCertificateFiles {
@@ -167,9 +167,9 @@ export function readTlsDirectives(directives: readonly ConfigDirective[]): TlsDi
     isTlsOnly,
     shouldUseTls: isTlsOnly || (isEnabled && peersUseTls),
     files: {
-      authority: lastValue('tls-ca-cert-file') ?? lastValue('tls-cert-file'),
-      own: isMutual ? clientCertificateFiles(lastValue) : undefined,
-      mutual: isMutual,
+      caCertificate: lastValue('tls-ca-cert-file') ?? lastValue('tls-cert-file'),
+      clientCertificate: isMutual ? clientCertificateFiles(lastValue) : undefined,
+      requiresClientCertificate: isMutual,
     },
   };
 }
@@ -187,7 +187,10 @@ function clientCertificateFiles(
 }
 
 /** The options with which redis-cli, in a server's container, connects to it. */
-export const tlsCliArgs = ({ authority, own }: Pick<TlsFilePaths, 'authority' | 'own'>): string[] => [
+export const tlsCliArgs = ({
+  caCertificate: authority,
+  clientCertificate: own,
+}: Pick<TlsFilePaths, 'caCertificate' | 'clientCertificate'>): string[] => [
   '--tls',
   ...(authority === undefined ? [] : ['--cacert', authority]),
   ...(own ? ['--cert', own.certificate, '--key', own.key] : []),

@@ -14,14 +14,14 @@ export interface ContainerDefinition {
   /** Its entry point, and then its command. */
   readonly command: readonly TracedWord[];
   readonly environment: TracedEnvironment;
-  readonly folder: string;
+  readonly workingDir: string;
   /** Undefined if the table of images does not know it. */
   readonly image: KnownImage | undefined;
   /** Whether it has run before, so that its files are as that run has left them. */
-  readonly isRestart: boolean;
+  readonly hasRunBefore: boolean;
   /** The master name that its running sentinel uses. It reveals the image's default, which depends on the version. */
   readonly masterName?: string | undefined;
-  readonly file: (path: string) => ContainerFileState;
+  readonly fileStateAt: (path: string) => ContainerFileState;
   /**
    * The kind of entry at a path, as far as that is known without fetching it. An engine would send a folder with all
    * its files.
@@ -30,7 +30,7 @@ export interface ContainerDefinition {
   /** The innermost mount that contains a path. */
   readonly mountAt: (path: string) => { readonly target: string; readonly isReadOnly: boolean } | undefined;
   /** Whether the user has put something else in the place of one of the image's own files. */
-  readonly isReplaced: (path: string) => boolean;
+  readonly isImageFileReplaced: (path: string) => boolean;
 }
 
 export function resolveContainerPath(folder: string, path: string): string {
@@ -66,9 +66,9 @@ export interface ContainerLinkAlias {
 /** The sources of a server's configuration when its container starts. Contains secrets. */
 export interface ServerConfigSource {
   /** Its Compose service. */
-  readonly service: string | undefined;
+  readonly composeService: string | undefined;
   readonly entryPoint?: readonly string[];
   /** The options of its command, as configuration lines. */
-  readonly options: string;
-  readonly file: { readonly path: string; readonly content: string } | undefined;
+  readonly optionsAsConfigLines: string;
+  readonly configFile: { readonly path: string; readonly content: string } | undefined;
 }

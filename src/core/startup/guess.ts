@@ -5,7 +5,7 @@
 
 import { initialShellContext, initialShellState } from './analyze-container-start';
 import { type ContainerDefinition, containerBaseName } from './container';
-import { isServerProgram } from './images';
+import { isServerExecutable } from './images';
 import type { ServerCommand } from './server-command';
 import { evaluateShellCommand } from './shell/evaluate';
 import { WordExpander } from './shell/expand';
@@ -13,7 +13,7 @@ import { parseLeadingWords } from './shell/parse';
 import { ShellSimulation } from './shell/shell-simulation';
 import { type TracedWord, toTracedWord, toUntracedText, toUntracedWord } from './traced';
 import { SCRIPT_LIMITS, StepBudget, UnknownStartError } from './unknown';
-import { unknownSingleValue } from './unknown-text';
+import { unknownWordPlaceholder } from './unknown-text';
 
 export interface ServerCommandGuess {
   readonly command: ServerCommand;
@@ -27,7 +27,8 @@ const LOOP_OR_BACKGROUND_PATTERN = /(?<![&>])&(?![&>])|\bdo\b|--daemonize\s+yes/
 /** The server that a container's command names, also inside the argument of a shell. */
 export function guessServerFromCommand(container: ContainerDefinition): ServerCommandGuess | undefined {
   const { command, image } = container;
-  const isServer = ({ value }: TracedWord) => !/\s/.test(value) && isServerProgram(containerBaseName(value));
+  const isServer = ({ value }: TracedWord) =>
+    !/\s/.test(value) && isServerExecutable(containerBaseName(value));
   const argsStart = command.findIndex(({ value }) => value.endsWith('docker-entrypoint.sh')) + 1;
   if (image?.family === 'official' && argsStart > 0 && /^--|\.conf$/.test(command[argsStart]?.value ?? ''))
     return {
@@ -83,7 +84,7 @@ function findServerCommands(
   const script = fullScript.slice(0, SCRIPT_LIMITS.script).replaceAll('\r', '');
   const mentions = [...script.matchAll(SERVER_PROGRAM_PATTERN)].slice(0, MAX_MENTIONS);
   const simulation = new ShellSimulation(
-    { ...container, file: () => ({ kind: 'unseen' }) },
+    { ...container, fileStateAt: () => ({ kind: 'unseen' }) },
     new StepBudget(),
     evaluateShellCommand,
   );
@@ -99,7 +100,7 @@ function findServerCommands(
           return new WordExpander(state, initialShellContext(), simulation).expandFields(word);
         } catch (error) {
           if (!(error instanceof UnknownStartError)) throw error;
-          return toTracedWord(unknownSingleValue());
+          return toTracedWord(unknownWordPlaceholder());
         }
       },
     );

@@ -179,7 +179,7 @@ export function stockImageEntryKind(image: KnownImage, path: string): 'absent' |
   return isConfig || PACKAGE_FOLDERS.test(path) || path === '/usr/bin/envsubst' ? 'absent' : 'unseen';
 }
 
-export const isServerProgram = (name: string): boolean =>
+export const isServerExecutable = (name: string): boolean =>
   /^(?:redis|valkey|keydb)-(?:server|sentinel)$/.test(name);
 
-export const isClientProgram = (name: string): boolean => /^(?:redis|valkey|keydb)-cli$/.test(name);
+export const isCliExecutable = (name: string): boolean => /^(?:redis|valkey|keydb)-cli$/.test(name);

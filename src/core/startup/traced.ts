@@ -30,11 +30,11 @@ export interface TracedChar {
   /** The name of that variable. */
   readonly variable?: string | undefined;
   /** The name of a variable that no file defines, so that the user's shell may. */
-  readonly unset?: string | undefined;
+  readonly unsetVariableName?: string | undefined;
   /** Set if it stands for text that only a running script knows. */
   readonly isUnknown?: boolean;
   /** Set if that text may be more than one value: further arguments, or further lines. */
-  readonly isOpenEnded?: boolean;
+  readonly mayBeSeveralValues?: boolean;
   /** For a line break that a script prints: the command or argument that can be repeated to print another line. */
   readonly printedBy?: { readonly span: SourceSpan; readonly isCommand: boolean } | undefined;
 }
@@ -86,7 +86,7 @@ export function editableSpansOf(chars: TracedText): SourceSpan[] {
 }
 
 /** The value of a variable, in the place of a reference to it. */
-export function substituteVariable(
+export function traceThroughVariable(
   value: TracedText,
   reference: TracedText,
   variable: string,
@@ -97,7 +97,7 @@ export function substituteVariable(
   return chars.map((tracedChar) => ({
     ...tracedChar,
     variable,
-    unset: unsetVariableName ?? tracedChar.unset,
+    unsetVariableName: unsetVariableName ?? tracedChar.unsetVariableName,
     spans: referenceSpan ? [referenceSpan, ...tracedChar.spans] : tracedChar.spans,
   }));
 }

@@ -3,18 +3,18 @@ import { sourceSpanOf, type TracedText, type TracedWord, tracedTextToString } fr
 export const isFullyKnownWord = ({ chars }: TracedWord): boolean => !hasUnknownChars(chars);
 
 /** One value that only a running script knows, such as an address that it looks up. */
-export const unknownSingleValue = (source: TracedText = []): TracedText => [
+export const unknownWordPlaceholder = (source: TracedText = []): TracedText => [
   { char: '?', spans: [sourceSpanOf(source) ?? []].flat(), isUnknown: true },
 ];
 
 /** Text of which nothing is known, not even how many words or lines it has. */
-export const unknownArbitraryText = (source: TracedText = []): TracedText => [
-  { char: '?', spans: [sourceSpanOf(source) ?? []].flat(), isUnknown: true, isOpenEnded: true },
+export const unknownTextPlaceholder = (source: TracedText = []): TracedText => [
+  { char: '?', spans: [sourceSpanOf(source) ?? []].flat(), isUnknown: true, mayBeSeveralValues: true },
 ];
 
 export const hasUnknownChars = (chars: TracedText): boolean => chars.some(({ isUnknown }) => isUnknown);
 
-export const mayBeSeveralValues = (chars: TracedText): boolean => chars.some((one) => one.isOpenEnded);
+export const mayBeSeveralValues = (chars: TracedText): boolean => chars.some((one) => one.mayBeSeveralValues);
 
 /** Whether text is one word for a shell and for a server alike, and no option. */
 export const isSingleValue = (chars: TracedText): boolean =>

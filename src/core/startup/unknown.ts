@@ -18,7 +18,7 @@ export class UnknownStartError extends Error {
   constructor(
     readonly why: Text,
     readonly span?: SourceSpan | undefined,
-    readonly fault?: StartMistake | undefined,
+    readonly mistake?: StartMistake | undefined,
   ) {
     super(why.key);
   }

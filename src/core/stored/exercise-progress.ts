@@ -46,15 +46,15 @@ export type ExerciseNote = { readonly at: number } & (
   | { readonly kind: 'ran' | 'done'; readonly step: number; readonly seen: readonly RecordedReply[] }
 );
 
-type NoteOf<Kind> = ExerciseNote & { readonly kind: Kind };
+type ExerciseNoteOfKind<Kind> = ExerciseNote & { readonly kind: Kind };
 
 export const exerciseNotesOfKind = <Kind extends ExerciseNote['kind']>(
   { notes = [] }: Pick<ExerciseProgress, 'notes'>,
   kind: Kind,
   step?: number,
-): NoteOf<Kind>[] =>
+): ExerciseNoteOfKind<Kind>[] =>
   notes.filter(
-    (note): note is NoteOf<Kind> =>
+    (note): note is ExerciseNoteOfKind<Kind> =>
       note.kind === kind && (step === undefined || ('step' in note && note.step === step)),
   );
 

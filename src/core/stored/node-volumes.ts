@@ -73,12 +73,12 @@ export function toMissingNode(nodeVolume: NodeVolume, fallbackIndex: number): Mi
   return {
     id: `${topology}/${node}`,
     name: node,
-    intended: labels?.role ?? (isSentinel ? 'sentinel' : 'replica'),
+    intendedRole: labels?.role ?? (isSentinel ? 'sentinel' : 'replica'),
     shard: labels?.shard,
     index: labels?.index ?? fallbackIndex,
     port: nodeVolume.port ?? 0,
-    remains: { containerName: container, volumeName: volume, machine },
-    answer: { kind: 'pending' },
+    leftoverVolume: { containerName: container, volumeName: volume, machine },
+    pollResult: { kind: 'pending' },
   };
 }
 

@@ -1,4 +1,8 @@
-import { PROGRAM_OUTCOMES, type ProgramImpact, type ProgramsReport } from '../model/observed/program-impact';
+import {
+  type ClientImpactReport,
+  type ClientProgramImpact,
+  PROGRAM_OUTCOMES,
+} from '../model/observed/program-impact';
 import { isText } from '../model/text';
 import {
   type Guard,
@@ -18,7 +22,7 @@ export const PROGRAM_IDENTITY_GUARDS = guardForFields(isString, 'name', 'library
 /** JSON turns an endless time into null. */
 const isOptionalTime: Guard = (value) => isNumber(value ?? 0);
 
-const isNamedWork: Guard = (v) =>
+const isNamedWorkload: Guard = (v) =>
   isRecord(v) && isString(v.work) && (Number(v.perSecond) > 0 || isString(v.change));
 
 const isStuckLock = objectWith({
@@ -27,7 +31,7 @@ const isStuckLock = objectWith({
   expiresInMs: isOptionalTime,
 });
 
-const isClientWork = objectWith({
+const isClientLibraryUsage = objectWith({
   library: isString,
   work: listOf(isString),
   endlessWork: optional(listOf(isString)),
@@ -35,7 +39,7 @@ const isClientWork = objectWith({
 });
 
 /** Whether a value read from storage or a message is the impact on a program. */
-export const isProgramImpact = objectWith<ProgramImpact>({
+export const isProgramImpact = objectWith<ClientProgramImpact>({
   ...PROGRAM_IDENTITY_GUARDS,
   ...guardForFields(isNumber, 'connections', 'silentMs', 'fromMs'),
   ...guardForFields(optional(isNumber), 'perSecond', 'pauseMs', 'missingConnections', 'missingConsumers'),
@@ -44,17 +48,17 @@ export const isProgramImpact = objectWith<ProgramImpact>({
   ...guardForFields(optional(isString), 'stillRunning', 'suspectedError', 'stuckSubscriptions', 'builtWith'),
   ...guardForFields(optional(isString), 'via', 'command', 'node', 'ending'),
   ...guardForFields(optional(listOf(isString)), 'work', 'missingWork', 'unjudgedWork', 'limitedWork'),
-  ...guardForFields(optional(listOf(isNamedWork)), 'stoppedWork', 'changedWork'),
+  ...guardForFields(optional(listOf(isNamedWorkload)), 'stoppedWork', 'changedWork'),
   outcome: oneOf(PROGRAM_OUTCOMES),
   waited: optional(listOf(objectWith({ kind: isString, on: isString }))),
   stuckLocks: optional(listOf(isStuckLock)),
-  clients: optional(listOf(isClientWork)),
+  clients: optional(listOf(isClientLibraryUsage)),
   behavior: optional(isRecord),
   lostCommands: optional(listOf(objectWith({ command: isString, certain: isNumber, possible: isNumber }))),
   refusals: listOf(objectWith({ node: isString, code: isString, times: isNumber })),
 });
 
-export const isProgramsReport = objectWith<ProgramsReport>({
+export const isProgramsReport = objectWith<ClientImpactReport>({
   at: isNumber,
   cause: isText,
   shape: isString,

@@ -24,7 +24,7 @@ const myselfFieldsInNodesConf = ({ clusterFile }: NodeVolumeWithFiles): string[]
 function roleOf(node: NodeVolumeWithFiles): IntendedRole {
   if (node.isSentinel) return 'sentinel';
   const [, , flags = ''] = myselfFieldsInNodesConf(node);
-  return flags.includes('slave') || parseServerConfiguration(node.configuration).follows
+  return flags.includes('slave') || parseServerConfiguration(node.configuration).replicaOf
     ? 'replica'
     : 'master';
 }
@@ -44,7 +44,11 @@ const MEGABYTES_PER_UNIT: Readonly<Record<string, number>> = { '': 2 ** -20, kb:
 export function specFromNodeFiles(name: string, image: string, nodes: readonly NodeVolumeWithFiles[]): Spec {
   const dataNode = nodes.find(({ isSentinel }) => !isSentinel);
   const sentinel = nodes.find(({ isSentinel }) => isSentinel);
-  const { clusterFile, persistence = 'aof', tls } = parseServerConfiguration(dataNode?.configuration ?? '');
+  const {
+    clusterConfigFile: clusterFile,
+    persistence = 'aof',
+    tls,
+  } = parseServerConfiguration(dataNode?.configuration ?? '');
   const [, amount, unit = ''] =
     /^(\d+)([kmg]b)?$/.exec(lastDirectiveValues(dataNode, 'maxmemory')[0] ?? '') ?? [];
   const maxmemoryMb = Math.round(Number(amount) * (MEGABYTES_PER_UNIT[unit] ?? 0));

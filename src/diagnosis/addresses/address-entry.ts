@@ -1,6 +1,6 @@
 import type { ServerUrl } from '../../core/model/addresses/server-url';
-import type { PeerReport } from '../../core/model/answers/peer-reports';
 import type { Log } from '../../core/model/log';
+import type { PeerReport } from '../../core/model/poll-results/peer-reports';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelHello } from '../../core/redis/sentinel-events';
 
@@ -26,11 +26,11 @@ export interface AddressEntryWithLogins {
   readonly logins: readonly Login[];
 }
 
-export interface AddressSurveyOptions {
+export interface AddressPollerOptions {
   readonly log: Log;
   readonly now: () => number;
   /** Called after each answer of a server. */
-  readonly onAnswer: () => void;
+  readonly onPollResult: () => void;
 }
 
 export const helloToPeerReport = ({ host, port, id }: SentinelHello): PeerReport => ({

@@ -2,16 +2,16 @@ import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { ServerLocalAddress } from '../../core/model/addresses/addresses';
 import type { ServerAddress } from '../../core/model/addresses/server-url';
-import { withViewsOfMasters } from '../../core/model/answers/node-answers';
 import { formatHostPort } from '../../core/model/connection-info';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { parseInfo, parseServerFacts } from '../../core/model/parse/info';
+import { withViewsOfMasters } from '../../core/model/poll-results/poll-results';
 import type { Login } from '../../core/model/secrets';
-import type { NodeAnswer } from '../../core/model/snapshot';
+import type { PollResult } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { refusesOurPassword } from '../../core/model/topology';
 import { decodeText } from '../../core/model/util/decode-text';
-import { mergeWithPreviousAnswer } from '../../core/monitor/polling';
+import { mergeWithPreviousPollResult } from '../../core/monitor/polling';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { queryNode } from '../../core/redis/queries/query-node';
@@ -19,9 +19,9 @@ import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import {
   type AddressObservation,
-  kindOfAnswer,
-  type LiveAnswer,
+  type NodeReply,
   serverIdsIn,
+  serverKindOfReply,
 } from '../discovery/grouping/server-observation';
 import type { AddressEntryWithLogins, WatchedAddressEntry } from './address-entry';
 import { queryServerLocalAddress } from './query-local-address';
@@ -30,13 +30,13 @@ import { queryServerLocalAddress } from './query-local-address';
 const LOAD_BALANCER_PROBE_COUNT = 4;
 
 /** An address that the user named or that a server announced, and the connection to it. */
-export class AddressRoute {
+export class PolledAddress {
   readonly name: string;
-  answer: NodeAnswer = { kind: 'pending' };
+  pollResult: PollResult = { kind: 'pending' };
   /** The last answer of a server that belongs to the topology. */
-  lastAnswer: LiveAnswer | undefined;
+  lastReply: NodeReply | undefined;
   /** Whether the address leads to several servers. Undefined until that has been probed. */
-  isShared: boolean | undefined;
+  leadsToSeveralServers: boolean | undefined;
   /** The other `host:port` that stand for the server which answers here. */
   aliases: readonly string[] = [];
   queriedAt = Number.NEGATIVE_INFINITY;
@@ -75,10 +75,17 @@ export class AddressRoute {
 
   /** @param masterNames the masters of this topology; a sentinel may monitor others as well */
   toObservation(topologyId: string, masterNames: readonly string[]): AddressObservation {
-    const { name, address, isSeed, isShared = false, lacksPasswordConsent, remoteAddress } = this;
-    const answer = withViewsOfMasters(this.answer, masterNames);
-    const liveAnswer = 'server' in answer ? answer : undefined;
-    const lastAnswer = liveAnswer ?? this.lastAnswer;
+    const {
+      name,
+      address,
+      isSeed,
+      leadsToSeveralServers: isShared = false,
+      lacksPasswordConsent,
+      remoteAddress,
+    } = this;
+    const pollResult = withViewsOfMasters(this.pollResult, masterNames);
+    const currentReply = 'server' in pollResult ? pollResult : undefined;
+    const lastReply = currentReply ?? this.lastReply;
     const { host: internalHost, port, isDirect } = this.#serverLocalAddress ?? {};
     const dialedAddresses = isShared ? [] : [`${address.host}:${address.port}`];
     return {
@@ -87,24 +94,24 @@ export class AddressRoute {
       address,
       port: address.port,
       isSeed,
-      isShared,
+      isLoadBalanced: isShared,
       lacksPasswordConsent,
-      answer,
-      liveAnswer,
-      lastAnswer,
+      pollResult,
+      currentReply,
+      lastReply,
       localAddress: this.#serverLocalAddress,
-      kind: lastAnswer ? kindOfAnswer(lastAnswer) : 'data',
+      kind: lastReply ? serverKindOfReply(lastReply) : 'data',
       // A server that is silent here may have moved to another address.
-      ids: liveAnswer ? serverIdsIn(liveAnswer) : [],
+      ids: currentReply ? serverIdsIn(currentReply) : [],
       addresses: [
         ...dialedAddresses,
         ...(remoteAddress && remoteAddress !== name ? [remoteAddress] : []),
-        ...(liveAnswer && internalHost && !isDirect && !isShared ? [`${internalHost}:${port}`] : []),
+        ...(currentReply && internalHost && !isDirect && !isShared ? [`${internalHost}:${port}`] : []),
         ...this.announcedAddresses,
         ...this.aliases,
       ],
-      rejectsOurLogin: refusesOurPassword({ answer }),
-      lastTopologyId: this.lastAnswer && topologyId,
+      rejectsOurLogin: refusesOurPassword({ pollResult }),
+      lastTopologyId: this.lastReply && topologyId,
       explicitGroupKey: topologyId,
     };
   }
@@ -122,47 +129,52 @@ export class AddressRoute {
   }
 
   /** Never throws. */
-  async query(now: () => number): Promise<NodeAnswer> {
-    const answer = await this.#queryWithLogins(now);
-    if (!('server' in answer)) return answer;
+  async query(now: () => number): Promise<PollResult> {
+    const pollResult = await this.#queryWithLogins(now);
+    if (!('server' in pollResult)) return pollResult;
     const isLinkedReplica =
-      answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up';
-    const localAddressCacheKey = `${answer.server.runId} ${isLinkedReplica}`;
-    if (localAddressCacheKey === this.#localAddressCacheKey) return answer;
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'replica' &&
+      pollResult.replication.linkStatus === 'up';
+    const localAddressCacheKey = `${pollResult.server.runId} ${isLinkedReplica}`;
+    if (localAddressCacheKey === this.#localAddressCacheKey) return pollResult;
     try {
       const localAddress = await queryServerLocalAddress(this.connection, this.address, isLinkedReplica);
-      const previousHost = this.#localAddressCacheKey.startsWith(answer.server.runId)
+      const previousHost = this.#localAddressCacheKey.startsWith(pollResult.server.runId)
         ? this.#serverLocalAddress?.host
         : undefined;
       this.#serverLocalAddress = { ...localAddress, host: localAddress.host ?? previousHost };
       this.#localAddressCacheKey = localAddressCacheKey;
-      return answer;
+      return pollResult;
     } catch (error) {
       return { kind: 'unreachable', since: now(), reason: 'timeout', cause: errorMessage(error) };
     }
   }
 
   /** Asks the server, with each login that it may be sent until one is accepted. */
-  async #queryWithLogins(now: () => number): Promise<NodeAnswer> {
+  async #queryWithLogins(now: () => number): Promise<PollResult> {
     this.queriedAt = now();
-    const query = (connection: NodeConnection): Promise<NodeAnswer> =>
+    const query = (connection: NodeConnection): Promise<PollResult> =>
       queryNode(connection, { kind: 'unknown' }, now, timeLimits.reply);
-    const firstAnswer = mergeWithPreviousAnswer(await query(this.connection), this.answer);
-    if (!refusesOurPassword({ answer: firstAnswer })) return firstAnswer;
+    const firstPollResult = mergeWithPreviousPollResult(await query(this.connection), this.pollResult);
+    if (!refusesOurPassword({ pollResult: firstPollResult })) return firstPollResult;
     for (const target of [...this.#logins, undefined].map((login) => this.#targetWith(login))) {
-      if (target.key === this.target.key) continue;
+      if (target.routesKey === this.target.routesKey) continue;
       const connection = new NodeConnection(target);
-      const answer = await query(connection);
+      const pollResult = await query(connection);
       // Sentinels often have no users. On a data node that the user named, a wrong login must not go unnoticed.
-      if (answer.kind === 'sentinel' || (answer.kind === 'data' && (target.login || !this.isSeed))) {
+      if (
+        pollResult.kind === 'sentinel' ||
+        (pollResult.kind === 'data' && (target.readLogin || !this.isSeed))
+      ) {
         this.connection.close();
         this.target = target;
         this.connection = connection;
-        return answer;
+        return pollResult;
       }
       connection.close();
     }
-    return firstAnswer;
+    return firstPollResult;
   }
 
   #targetWith(login: Login | undefined): ServerTarget {
@@ -179,12 +191,12 @@ export class AddressRoute {
         ...(tls ? ['--tls'] : []),
         ...optionArgs,
       ],
-      key: `${this.name} ${login && this.#logins.indexOf(login)}`,
+      routesKey: `${this.name} ${login && this.#logins.indexOf(login)}`,
       name: this.name,
-      published: this.address,
+      publishedAddress: this.address,
       isUserGivenAddress: this.isSeed,
-      ...(login && { login: async () => login }),
-      ...(this.#entry.tls && { tls: () => readTlsIdentity(this.address, this.#entry) }),
+      ...(login && { readLogin: async () => login }),
+      ...(this.#entry.tls && { readTlsIdentity: () => readTlsIdentity(this.address, this.#entry) }),
     };
   }
 }
@@ -195,7 +207,7 @@ async function readTlsIdentity(
   { seeds, cacert, cert, key = cert, sni }: WatchedAddressEntry,
 ): Promise<TlsIdentity> {
   return {
-    authority: cacert === undefined ? '' : await readPem(cacert),
+    caCertificate: cacert === undefined ? '' : await readPem(cacert),
     acceptedHosts: [...(sni ? [sni] : []), host, ...seeds.map((seed) => seed.host)],
     clientCertificate:
       cert && key ? { certificate: await readPem(cert), key: await readPem(key) } : undefined,

@@ -5,9 +5,9 @@ import {
   parseServerAddress,
   type ServerAddress,
 } from '../../core/model/addresses/server-url';
-import type { PeerReport } from '../../core/model/answers/peer-reports';
 import { formatHostPort } from '../../core/model/connection-info';
 import { errorMessage, warnOnError } from '../../core/model/failure';
+import type { PeerReport } from '../../core/model/poll-results/peer-reports';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { refusesOurPassword } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
@@ -16,8 +16,8 @@ import { hostToDial } from '../discovery/grouping/address-resolver';
 import { memberAddressesOf, toAddressTopology } from '../discovery/grouping/addressed-topology';
 import { groupServers, type ServerGroup } from '../discovery/grouping/group-servers';
 import type { AddressObservation } from '../discovery/grouping/server-observation';
-import { type AddressEntryWithLogins, type AddressSurveyOptions, helloToPeerReport } from './address-entry';
-import { AddressRoute } from './address-route';
+import { type AddressEntryWithLogins, type AddressPollerOptions, helloToPeerReport } from './address-entry';
+import { PolledAddress } from './address-route';
 
 /** How often to retry a server that has never answered or rejects our login, and to listen for sentinels. */
 const RETRY_INTERVAL_MS = 15_000;
@@ -29,16 +29,16 @@ const MAX_ROUTES = 1000;
  * Dials the addresses that the user named, and then those that their servers announce. `groupServers` decides which
  * addresses are the same server.
  */
-export class AddressSurvey {
+export class AddressTopologyPoller {
   readonly id: string;
   readonly name: string;
-  readonly #routes = new Map<string, AddressRoute>();
-  readonly #options: AddressSurveyOptions;
-  readonly #pendingQueries = new Map<AddressRoute, Promise<void>>();
+  readonly #routes = new Map<string, PolledAddress>();
+  readonly #options: AddressPollerOptions;
+  readonly #pendingQueries = new Map<PolledAddress, Promise<void>>();
   readonly #masterNames = new Set<string>();
   /** Every `ip:port` of the names that the user gave. */
-  readonly #resolvedAddressesBySeed = new Map<AddressRoute, readonly string[]>();
-  #sentinelHellos: { readonly route: AddressRoute; readonly sentinels: readonly PeerReport[] } | undefined;
+  readonly #resolvedAddressesBySeed = new Map<PolledAddress, readonly string[]>();
+  #sentinelHellos: { readonly route: PolledAddress; readonly sentinels: readonly PeerReport[] } | undefined;
   #lastHelloListenAt = Number.NEGATIVE_INFINITY;
   #pendingHelloListen: Promise<void> | undefined;
   #mayHaveUndetectedSentinels = true;
@@ -46,19 +46,20 @@ export class AddressSurvey {
   #isDisposed = false;
 
   constructor(
-    readonly access: AddressEntryWithLogins,
-    options: AddressSurveyOptions,
+    readonly entryWithLogins: AddressEntryWithLogins,
+    options: AddressPollerOptions,
   ) {
-    const { seeds, masterName } = access.entry;
+    const { seeds, masterName } = entryWithLogins.entry;
     const firstSeed = seeds.slice(0, 1).map(formatHostPort).join();
     this.name = masterName ? `${masterName} (${firstSeed})` : firstSeed;
     this.id = `address:${encodeURIComponent(this.name)}`;
     this.#options = options;
-    for (const seed of seeds) this.#routes.set(formatHostPort(seed), new AddressRoute(seed, true, access));
+    for (const seed of seeds)
+      this.#routes.set(formatHostPort(seed), new PolledAddress(seed, true, entryWithLogins));
     if (masterName) this.#masterNames.add(masterName);
   }
 
-  get routes(): readonly AddressRoute[] {
+  get polledAddresses(): readonly PolledAddress[] {
     return [...this.#routes.values()];
   }
 
@@ -66,22 +67,24 @@ export class AddressSurvey {
     return [this.snapshot()];
   }
 
-  routeTo(nodeName: string): AddressRoute | undefined {
+  polledAddressOf(nodeName: string): PolledAddress | undefined {
     return this.#routes.get(nodeName);
   }
 
   /** The topology as of the latest answers. */
   snapshot(): TopologySnapshot {
-    const { tls, cert } = this.access.entry;
-    const sharedAddresses = this.routes.filter(({ isShared }) => isShared).map(({ name }) => name);
+    const { tls, cert } = this.entryWithLogins.entry;
+    const sharedAddresses = this.polledAddresses
+      .filter(({ leadsToSeveralServers: isShared }) => isShared)
+      .map(({ name }) => name);
     return toAddressTopology(this.#updateRoutes(), {
       id: this.id,
       name: this.name,
       origin: 'address',
       tls: tls ? (cert ? 'mutual' : 'server') : undefined,
-      monitors: [...this.#masterNames],
-      maybeSentinels: this.#mayHaveUndetectedSentinels,
-      ...(sharedAddresses.length > 0 && { sharedAddresses }),
+      monitoredMasterNames: [...this.#masterNames],
+      mayHaveSentinels: this.#mayHaveUndetectedSentinels,
+      ...(sharedAddresses.length > 0 && { multiServerAddresses: sharedAddresses }),
     });
   }
 
@@ -94,10 +97,10 @@ export class AddressSurvey {
 
   async #pollAllRoutes(): Promise<void> {
     const now = this.#options.now();
-    let dueRoutes = this.routes.filter(
-      ({ lastAnswer, answer, queriedAt }) =>
-        (lastAnswer && !refusesOurPassword({ answer })) ||
-        answer.kind === 'pending' ||
+    let dueRoutes = this.polledAddresses.filter(
+      ({ lastReply, pollResult, queriedAt }) =>
+        (lastReply && !refusesOurPassword({ pollResult })) ||
+        pollResult.kind === 'pending' ||
         now - queriedAt > RETRY_INTERVAL_MS,
     );
     while (dueRoutes.length > 0 && !this.#isDisposed) {
@@ -108,36 +111,36 @@ export class AddressSurvey {
       });
       await this.#pendingHelloListen;
       if (await this.#detectLoadBalancedSeeds(this.#updateRoutes())) this.#updateRoutes();
-      dueRoutes = this.routes.filter(({ answer }) => answer.kind === 'pending');
+      dueRoutes = this.polledAddresses.filter(({ pollResult }) => pollResult.kind === 'pending');
     }
   }
 
   dispose(): void {
     this.#isDisposed = true;
-    for (const { connection } of this.routes) connection.close();
+    for (const { connection } of this.polledAddresses) connection.close();
   }
 
-  #queryUnlessPending(route: AddressRoute): Promise<void> {
+  #queryUnlessPending(route: PolledAddress): Promise<void> {
     return getOrCreate(this.#pendingQueries, route, () =>
       this.#queryAndStore(route).finally(() => this.#pendingQueries.delete(route)),
     );
   }
 
-  async #queryAndStore(route: AddressRoute): Promise<void> {
-    const answer = await route.query(this.#options.now);
-    if (route.isSeed && 'server' in answer && !this.#resolvedAddressesBySeed.has(route))
+  async #queryAndStore(route: PolledAddress): Promise<void> {
+    const pollResult = await route.query(this.#options.now);
+    if (route.isSeed && 'server' in pollResult && !this.#resolvedAddressesBySeed.has(route))
       await this.#resolveSeed(route);
     if (this.#isDisposed || this.#routes.get(route.name) !== route) return route.connection.close();
-    route.answer = answer;
-    const previousRunId = route.lastAnswer?.server.runId;
-    if ('server' in answer && previousRunId !== undefined && previousRunId !== answer.server.runId)
+    route.pollResult = pollResult;
+    const previousRunId = route.lastReply?.server.runId;
+    if ('server' in pollResult && previousRunId !== undefined && previousRunId !== pollResult.server.runId)
       route.aliases = [];
-    if (answer.kind === 'sentinel' && route.isSeed && this.#masterNames.size === 0)
-      for (const { masterName } of answer.views) this.#masterNames.add(masterName);
-    this.#options.onAnswer();
+    if (pollResult.kind === 'sentinel' && route.isSeed && this.#masterNames.size === 0)
+      for (const { masterName } of pollResult.masterViews) this.#masterNames.add(masterName);
+    this.#options.onPollResult();
   }
 
-  #resolveSeed(seed: AddressRoute): Promise<void> {
+  #resolveSeed(seed: PolledAddress): Promise<void> {
     const { host, port } = seed.address;
     return new Promise((resolve) =>
       dns.lookup(host, { all: true }, (error, dnsRecords) => {
@@ -153,8 +156,8 @@ export class AddressSurvey {
 
   /** If none of the seeds has answered, dials the servers that were last found from them. */
   #dialRememberedServers(): void {
-    if (this.routes.some(({ answer, lastAnswer }) => lastAnswer || 'server' in answer)) return;
-    const { allowed, known = [] } = this.access.entry;
+    if (this.polledAddresses.some(({ pollResult, lastReply }) => lastReply || 'server' in pollResult)) return;
+    const { allowed, known = [] } = this.entryWithLogins.entry;
     for (const address of [...known, ...(allowed === 'all' ? [] : allowed)].flatMap(
       (one) => parseServerAddress(one) ?? [],
     ))
@@ -163,10 +166,10 @@ export class AddressSurvey {
 
   async #listenForSentinels(): Promise<void> {
     const { now, log } = this.#options;
-    const dataRoute = this.routes.find(
-      ({ answer }) => answer.kind === 'data' && !answer.cluster && !answer.refused,
+    const dataRoute = this.polledAddresses.find(
+      ({ pollResult }) => pollResult.kind === 'data' && !pollResult.cluster && !pollResult.refusedCommand,
     );
-    if (this.routes.some(({ answer }) => answer.kind === 'sentinel') || !dataRoute) {
+    if (this.polledAddresses.some(({ pollResult }) => pollResult.kind === 'sentinel') || !dataRoute) {
       this.#sentinelHellos = undefined;
       return;
     }
@@ -189,25 +192,27 @@ export class AddressSurvey {
     const sharedFlags = await Promise.all(
       group.members.map(async (member) => {
         const seed = this.#routes.get(member.id);
-        if (!seed?.isSeed || seed.isShared || !member.liveAnswer || group.members.length < 2) return false;
+        if (!seed?.isSeed || seed.leadsToSeveralServers || !member.currentReply || group.members.length < 2)
+          return false;
         const memberAddresses = memberAddressesOf(member, group);
         const otherAddresses =
           this.#resolvedAddressesBySeed.get(seed)?.filter((address) => !memberAddresses.includes(address)) ??
           [];
         if (
           group.members.some((one) =>
-            otherAddresses.some((address) => group.addresses.get(one)?.has(address)),
+            otherAddresses.some((address) => group.addressesByMember.get(one)?.has(address)),
           )
         )
-          seed.isShared = true;
-        else if (seed.isShared === undefined) {
+          seed.leadsToSeveralServers = true;
+        else if (seed.leadsToSeveralServers === undefined) {
           const isAnnounced = [seed.name, seed.remoteAddress ?? ''].some((one) =>
-            group.addresses.get(member)?.has(one),
+            group.addressesByMember.get(member)?.has(one),
           );
-          seed.isShared = false;
-          seed.isShared = !isAnnounced && (await seed.probeForOtherServers(member.liveAnswer.server.runId));
+          seed.leadsToSeveralServers = false;
+          seed.leadsToSeveralServers =
+            !isAnnounced && (await seed.probeForOtherServers(member.currentReply.server.runId));
         }
-        return seed.isShared;
+        return seed.leadsToSeveralServers;
       }),
     );
     return sharedFlags.includes(true);
@@ -223,14 +228,15 @@ export class AddressSurvey {
       const route = this.#routes.get(member.id);
       if (!route) continue;
       neededRoutes.add(route);
-      route.lastAnswer = member.lastAnswer;
-      if (!member.liveAnswer) route.answer = member.answer;
-      route.aliases = route.isShared
+      route.lastReply = member.lastReply;
+      if (!member.currentReply) route.pollResult = member.pollResult;
+      route.aliases = route.leadsToSeveralServers
         ? []
         : memberAddressesOf(member, group).filter((one) => one !== route.name);
     }
-    for (const route of this.routes) {
-      if (neededRoutes.has(route) || route.isShared || route.answer.kind === 'pending') continue;
+    for (const route of this.polledAddresses) {
+      if (neededRoutes.has(route) || route.leadsToSeveralServers || route.pollResult.kind === 'pending')
+        continue;
       // Say the user gave lb:6379 and redis-1:6379, and both reached the same server. Keep both until the survey ends:
       // if lb turns out to lead to several servers, redis-1 is the better route.
       if (route.isSeed && this.#runningPollCount > 0) continue;
@@ -243,7 +249,7 @@ export class AddressSurvey {
   #groupRoutes(): ServerGroup<AddressObservation> {
     const masterNames = [...this.#masterNames];
     const [group] = groupServers(
-      this.routes.map((route) => ({
+      this.polledAddresses.map((route) => ({
         ...route.toObservation(this.id, masterNames),
         sentinelHellos: route === this.#sentinelHellos?.route ? this.#sentinelHellos.sentinels : [],
       })),
@@ -253,26 +259,30 @@ export class AddressSurvey {
   }
 
   /** Opens routes to missing peers, and better routes to members. */
-  #openNeededRoutes({ missing, members, addresses }: ServerGroup<AddressObservation>): AddressRoute[] {
+  #openNeededRoutes({
+    missingPeers: missing,
+    members,
+    addressesByMember: addresses,
+  }: ServerGroup<AddressObservation>): PolledAddress[] {
     const peerRoutes = missing.flatMap(({ ip, port, hostname, mentionedBy }) => {
-      if (mentionedBy.row) return [];
+      if (mentionedBy.container) return [];
       const peerAddress = { host: hostToDial(hostname ?? ip, mentionedBy.address), port };
       return this.#getOrOpenRoute(peerAddress, [`${hostToDial(ip, mentionedBy.address)}:${port}`]);
     });
     const directRoutes = members.flatMap((member) => {
-      const { isShared, isSeed, lastAnswer, answer, address } = member;
+      const { isLoadBalanced: isShared, isSeed, lastReply, pollResult, address } = member;
       // An announced host name is only a label, unless cluster-preferred-endpoint-type says otherwise.
       const hasUnresolvableHostname =
         !isSeed &&
-        !lastAnswer &&
+        !lastReply &&
         !isIpAddress(address.host) &&
-        answer.kind === 'unreachable' &&
-        answer.reason === 'route';
+        pollResult.kind === 'unreachable' &&
+        pollResult.reason === 'route';
       if (!isShared && !hasUnresolvableHostname) return [];
       const announcedAddresses = [...(addresses.get(member) ?? [])].flatMap(
         (one) => parseServerAddress(one) ?? [],
       );
-      const [reporterAddress = address] = isShared ? [] : this.access.entry.seeds;
+      const [reporterAddress = address] = isShared ? [] : this.entryWithLogins.entry.seeds;
       return announcedAddresses.flatMap(({ host, port }) =>
         this.#getOrOpenRoute({ host: hostToDial(host, reporterAddress), port }),
       );
@@ -281,13 +291,14 @@ export class AddressSurvey {
   }
 
   /** The route to an address, which is opened if there is none; empty if the address cannot be dialed. */
-  #getOrOpenRoute(address: ServerAddress, announcedAddresses: readonly string[] = []): AddressRoute[] {
+  #getOrOpenRoute(address: ServerAddress, announcedAddresses: readonly string[] = []): PolledAddress[] {
     if (!isValidAddress(address) || this.#isDisposed || this.#routes.size >= MAX_ROUTES) return [];
     // If the user gave a password for redis.example.com, it may also be sent to each IP address that this name resolves to.
     const isNamedByUser = [...this.#resolvedAddressesBySeed.values()].some((seedAddresses) =>
       seedAddresses.includes(`${address.host}:${address.port}`),
     );
-    const openRoute = () => new AddressRoute(address, false, this.access, announcedAddresses, isNamedByUser);
+    const openRoute = () =>
+      new PolledAddress(address, false, this.entryWithLogins, announcedAddresses, isNamedByUser);
     return [getOrCreate(this.#routes, formatHostPort(address), openRoute)];
   }
 }

@@ -21,7 +21,7 @@ export async function queryServerLocalAddress(
   dialedAddress: ServerAddress,
   isLinkedReplica: boolean,
 ): Promise<ServerLocalAddress> {
-  const [info, clientInfo, masterLink] = await connection.batch([
+  const [info, clientInfo, masterLink] = await connection.runAllSettled([
     ['INFO', 'server'],
     ['CLIENT', 'INFO'],
     ...(isLinkedReplica ? [['CLIENT', 'LIST', 'TYPE', 'master']] : []),

@@ -55,12 +55,12 @@ export function planClientAccessFix(
   probeResults: ClientProbeResults,
   topology: TopologySnapshot,
   clientLocation: ClientOrigin,
-  containerVerdict: Pick<ClientAccessVerdict, 'answer'>,
+  containerVerdict: Pick<ClientAccessVerdict, 'canConnect'>,
 ): ClientAccessFix {
   const addressMap = clientLocation === 'host' ? addressMapOf(probeResults, topology) : {};
   const alternative = describeAlternative(
     addressMap,
-    describeInNetworkClient(clientLocation, containerVerdict.answer, topology),
+    describeInNetworkClient(clientLocation, containerVerdict.canConnect, topology),
     topology,
   );
   // In a Swarm, no one host leads to all nodes.
@@ -80,14 +80,14 @@ export function planClientAccessFix(
     return { nodes: [], notes: [recreateNote], alternative, addressMap };
   }
   if (topology.origin === 'created' && topology.shape !== 'cluster') {
-    const wouldRecreateHelp = topology.shape === 'sentinel' && !remoteHostOf(topology.engine);
+    const wouldRecreateHelp = topology.shape === 'sentinel' && !remoteHostOf(topology.engineId);
     const recreateNote = text(
       'A topology that is created for clients on this machine (--clients host) needs no map.',
     );
     return { nodes: [], notes: wouldRecreateHelp ? [recreateNote] : [], alternative, addressMap };
   }
   const host = clientLocation === 'host' ? publishingHostOf(probeResults, topology) : HOST_IP_PLACEHOLDER;
-  const unreachableAddresses = probeResults.probedRedirections
+  const unreachableAddresses = probeResults.probedAnnouncedEndpoints
     .filter(({ outcome }) => outcome === 'silent')
     .map((one) => one.address);
   if (
@@ -128,7 +128,7 @@ function addressMapOf(probeResults: ClientProbeResults, topology: TopologySnapsh
     topology.origin === 'address'
       ? `${publishingHostOf(probeResults, topology)}:${PUBLISHED_PORT_PLACEHOLDER}`
       : undefined;
-  const pairs = probeResults.probedRedirections
+  const pairs = probeResults.probedAnnouncedEndpoints
     .filter(({ outcome }) => outcome !== 'reached')
     .map(({ address: announcedAddress, node, role }) => {
       const reachableAddress = node && findReachableNodeAddress(probeResults, node);
@@ -144,22 +144,22 @@ function addressMapOf(probeResults: ClientProbeResults, topology: TopologySnapsh
 
 function describeInNetworkClient(
   clientLocation: ClientOrigin,
-  answer: ClientAccessVerdict['answer'],
+  canConnect: ClientAccessVerdict['canConnect'],
   { nodes }: TopologySnapshot,
 ): Text {
   const [networkOwner, ...otherOwners] = new Set(
-    nodes.map(({ container }) => container?.sharedNetwork?.holder ?? container?.name),
+    nodes.map(({ container }) => container?.sharedNetwork?.holderName ?? container?.name),
   );
-  if (answer === 'no' && networkOwner && otherOwners.length === 0 && nodes.length > 1)
+  if (canConnect === 'no' && networkOwner && otherOwners.length === 0 && nodes.length > 1)
     return text(
       'A client in a container works without any change if it has {0}.',
       `--network container:${networkOwner}`,
     );
-  if (answer === 'no' && nodes.every(({ container }) => container?.networkName === HOST_NETWORK))
+  if (canConnect === 'no' && nodes.every(({ container }) => container?.networkName === HOST_NETWORK))
     return text('A client in a container works without any change if it has {0}.', '--network host');
   if (clientLocation === 'container') return text('The servers have to tell clients other addresses.');
-  if (answer === 'no') return text('A client in another container fails too.');
-  if (answer === 'unknown')
+  if (canConnect === 'no') return text('A client in another container fails too.');
+  if (canConnect === 'unknown')
     return text('A client in the same network as the servers may work without any change.');
   const network = nodes.find(({ container }) => container?.networkName)?.container?.networkName;
   return text('A client in a container on the network {0} works without any change.', network ?? '');
@@ -187,12 +187,12 @@ function describeAlternative(
 
 /** The host at which the user, or their choice of an engine, says that the ports are published. */
 function publishingHostOf(
-  { entries }: ClientProbeResults,
-  { origin, engine, nodes }: TopologySnapshot,
+  { entryPoints: entries }: ClientProbeResults,
+  { origin, engineId: engine, nodes }: TopologySnapshot,
 ): string {
   if (origin === 'address') return entries[0]?.address.host ?? HOST_IP_PLACEHOLDER;
   const [published] = nodes.flatMap(({ container }) => findPublishedAddress(engine, container) ?? []);
-  return published?.onlyOn ?? published?.host ?? remoteHostOf(engine) ?? ANNOUNCED_LOOPBACK;
+  return published?.onlyOnMachine ?? published?.host ?? remoteHostOf(engine) ?? ANNOUNCED_LOOPBACK;
 }
 
 function recipeFor(
@@ -215,7 +215,7 @@ function recipeFor(
   const master = authoritativeMaster(topology);
   return {
     changeForNode: (node) => ({
-      publish: node === master ? ports.hostPortFor(node, node.port).publish : [],
+      publish: node === master ? ports.hostPortFor(node, node.port).portMappingsToAdd : [],
       settings: [],
     }),
     notes: [],
@@ -224,10 +224,10 @@ function recipeFor(
 
 /** Nodes that do not respond are left out. */
 const allServersSupport = ({ nodes }: TopologySnapshot, capability: ServerCapability): boolean =>
-  nodes.every(({ answer }) => !('server' in answer) || serverSupports(answer.server, capability));
+  nodes.every(({ pollResult }) => !('server' in pollResult) || serverSupports(pollResult.server, capability));
 
-const supportsHostnames = ({ answer }: NodeSnapshot): boolean =>
-  !('server' in answer && serverLacks(answer.server, 'clusterAnnounceHostname'));
+const supportsHostnames = ({ pollResult }: NodeSnapshot): boolean =>
+  !('server' in pollResult && serverLacks(pollResult.server, 'clusterAnnounceHostname'));
 
 const announcesListeningPort = (node: NodeSnapshot): boolean =>
   Number(settingValueOf(node, 'cluster-announce-port') ?? node.port) === node.port;
@@ -283,7 +283,7 @@ function clientsOnlyRecipe(
   const canAnnounceClientPort = allServersSupport(topology, 'clusterAnnounceClientPort');
   return {
     changeForNode: (node) => {
-      const { port, publish } = ports.hostPortFor(
+      const { port, portMappingsToAdd: publish } = ports.hostPortFor(
         node,
         node.port,
         canAnnounceClientPort ? undefined : node.port,
@@ -316,9 +316,9 @@ function clientsOnlyRecipe(
 function containerNameOf({ container }: NodeSnapshot, { nodes }: TopologySnapshot): string | undefined {
   if (!container || [DEFAULT_BRIDGE_NETWORK, HOST_NETWORK].includes(container.networkName ?? ''))
     return undefined;
-  const { id, service, name, sharedNetwork } = container;
-  const isScaled = nodes.some((one) => one.container?.service === service && one.container?.id !== id);
-  const names = sharedNetwork ? [sharedNetwork.holder] : [isScaled ? undefined : service, name];
+  const { id, composeService: service, name, sharedNetwork } = container;
+  const isScaled = nodes.some((one) => one.container?.composeService === service && one.container?.id !== id);
+  const names = sharedNetwork ? [sharedNetwork.holderName] : [isScaled ? undefined : service, name];
   return names.find((one) => one && /^[a-z\d.-]+$/i.test(one));
 }
 
@@ -353,11 +353,11 @@ const clusterAddressRecipe = (host: string, ports: HostPortAllocator): AccessFix
     const busPortMapping =
       typeof clientPortMapping.port === 'number'
         ? ports.hostPortFor(node, containerBusPort, clientPortMapping.port + CLUSTER_BUS_PORT_OFFSET)
-        : { port: BUS_PORT_PLACEHOLDER, publish: [`${BUS_PORT_PLACEHOLDER}:${containerBusPort}`] };
+        : { port: BUS_PORT_PLACEHOLDER, portMappingsToAdd: [`${BUS_PORT_PLACEHOLDER}:${containerBusPort}`] };
     const directive =
       settingValueOf(node, 'tls-cluster') === 'yes' ? 'cluster-announce-tls-port' : 'cluster-announce-port';
     return {
-      publish: [...clientPortMapping.publish, ...busPortMapping.publish],
+      publish: [...clientPortMapping.portMappingsToAdd, ...busPortMapping.portMappingsToAdd],
       settings: [
         `cluster-announce-ip ${host}`,
         `${directive} ${clientPortMapping.port}`,
@@ -375,18 +375,20 @@ const clusterAddressRecipe = (host: string, ports: HostPortAllocator): AccessFix
 
 function sentinelRecipe(host: string, ports: HostPortAllocator, topology: TopologySnapshot): AccessFixRecipe {
   const master =
-    authoritativeMaster(topology) ?? topology.nodes.find(({ intended }) => intended === 'master');
+    authoritativeMaster(topology) ??
+    topology.nodes.find(({ intendedRole: intended }) => intended === 'master');
   const masterPort = master && ports.hostPortFor(master, master.port).port;
   const masterAddress = `${host} ${typeof masterPort === 'number' ? masterPort : MASTER_PORT_PLACEHOLDER}`;
-  const viewsOf = ({ answer }: NodeSnapshot) => (answer.kind === 'sentinel' ? answer.views : undefined);
+  const viewsOf = ({ pollResult }: NodeSnapshot) =>
+    pollResult.kind === 'sentinel' ? pollResult.masterViews : undefined;
   // A sentinel that cannot be asked from here needs the new address as much as the others.
   const fallbackViews = topology.nodes.map(viewsOf).find(Boolean) ?? [];
   return {
     changeForNode: (node) => {
-      const { port, publish } = ports.hostPortFor(node, node.port);
+      const { port, portMappingsToAdd: publish } = ports.hostPortFor(node, node.port);
       const views = viewsOf(node) ?? fallbackViews;
       const settings =
-        node.intended === 'sentinel'
+        node.intendedRole === 'sentinel'
           ? [
               ...views.map(
                 (view) =>
@@ -443,7 +445,7 @@ function commonNotes(
         'Docker chooses some of the ports anew at each start. Publish them under the fixed numbers that are shown, or the settings go stale.',
       ),
     ports.some((one) => !one.startsWith(ANNOUNCED_LOOPBACK)) &&
-      topology.nodes.some(({ container }) => isLoopback(container?.publishedOn ?? '')) &&
+      topology.nodes.some(({ container }) => isLoopback(container?.publishedHostIp ?? '')) &&
       text('These ports replace those that are published on a loopback address.'),
     fixText.includes(BUS_PORT_PLACEHOLDER) &&
       text('Replace {0} with a free port for each node, such as that port plus 10000.', BUS_PORT_PLACEHOLDER),

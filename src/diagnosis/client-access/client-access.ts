@@ -14,9 +14,10 @@ export function findFailingClientLocation(
   access: ClientAccess | undefined,
   requestedLocation?: ClientOrigin,
 ): ClientOrigin | undefined {
-  if (requestedLocation) return access?.[requestedLocation].answer === 'no' ? requestedLocation : undefined;
+  if (requestedLocation)
+    return access?.[requestedLocation].canConnect === 'no' ? requestedLocation : undefined;
   return CLIENT_ORIGINS.find(
-    (location) => access?.[location].answer === 'no' && !access[location].isIntended,
+    (location) => access?.[location].canConnect === 'no' && !access[location].isIntentionallyClosed,
   );
 }
 
@@ -50,10 +51,10 @@ export const CANNOT_CONNECT_MESSAGES: Readonly<Record<ClientOrigin, Text>> = {
  * CLIENT_LOCATION_LABELS}.
  */
 export function describeAccessVerdict(access: ClientAccess, location: ClientOrigin): Text {
-  const { answer, isTried, reason, way } = access[location];
-  const basis = isTried ? text('tried from the computer “{0}”', access.machine) : text('worked out');
-  if (answer === 'no') return text('cannot connect ({0}): {1}', basis, reason ?? '');
-  if (answer === 'unknown')
+  const { canConnect, wasConnectionTried: isTried, reason, seedAddress: way } = access[location];
+  const basis = isTried ? text('tried from the computer “{0}”', access.localHostName) : text('worked out');
+  if (canConnect === 'no') return text('cannot connect ({0}): {1}', basis, reason ?? '');
+  if (canConnect === 'unknown')
     return text('unknown ({0}): {1}', isTried ? basis : text('not tried'), reason ?? '');
   if (reason) return text('can connect ({0}), but {1}', basis, reason);
   return way ? text('can connect ({0}) {1}', basis, way) : text('can connect ({0})', basis);
@@ -70,7 +71,7 @@ export const ACCESS_FIX_HEADINGS: Readonly<Record<ClientOrigin, Text>> = {
 
 /** A sentence, followed by lines to copy. */
 export interface AccessFixSection {
-  readonly what: Text;
+  readonly instruction: Text;
   readonly lines: readonly string[];
 }
 
@@ -86,17 +87,17 @@ export function accessFixSections({
     ...settings,
   ]);
   return [
-    { what: alternative, lines: Object.entries(addressMap).map(([from, to]) => `${from} → ${to}`) },
+    { instruction: alternative, lines: Object.entries(addressMap).map(([from, to]) => `${from} → ${to}`) },
     ...(changes.length > 0
       ? [
           {
-            what: nodes.some(({ publish }) => publish.length > 0)
+            instruction: nodes.some(({ publish }) => publish.length > 0)
               ? text('For any client there, publish these ports (-p), and give the nodes these settings:')
               : text('For any client there, give the nodes these settings:'),
             lines: changes,
           },
         ]
       : []),
-    ...notes.map((what) => ({ what, lines: [] })),
+    ...notes.map((what) => ({ instruction: what, lines: [] })),
   ];
 }

@@ -1,10 +1,10 @@
 /** The addresses that a client tries: where it begins, and where the sentinels or the cluster's map send it. */
 
 import type { ServerAddress } from '../../core/model/addresses/server-url';
-import { peerReportOn } from '../../core/model/answers/peer-reports';
 import { clusterViewOf, peersById } from '../../core/model/cluster-facts';
 import { formatHostPort } from '../../core/model/connection-info';
 import type { ConnectionOutcome } from '../../core/model/observed/client-access';
+import { peerReportOn } from '../../core/model/poll-results/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, findNodeAt, sentinelViewsOf } from '../../core/model/topology';
@@ -19,7 +19,7 @@ export interface NodeEndpoint {
 /** A node, and the address at which a client first connects to it. */
 export type ClientEntryPoint = NodeEndpoint & { readonly node: NodeSnapshot };
 
-export interface ClientRedirection extends NodeEndpoint {
+export interface AnnouncedEndpoint extends NodeEndpoint {
   readonly role: 'master' | 'replica';
   /** Set if only a port is named, on the host at which the client has asked. */
   readonly isPortOnly?: boolean;
@@ -30,19 +30,19 @@ export interface ClientRedirection extends NodeEndpoint {
 /** The results of trying the addresses that a client on this machine would try. */
 export interface ClientProbeResults {
   /** The address of each node that the user gave, or that is published. */
-  readonly entries: readonly (ClientEntryPoint & ConnectionOutcome)[];
-  readonly probedRedirections: readonly (ClientRedirection & ConnectionOutcome)[];
+  readonly entryPoints: readonly (ClientEntryPoint & ConnectionOutcome)[];
+  readonly probedAnnouncedEndpoints: readonly (AnnouncedEndpoint & ConnectionOutcome)[];
   /** The redirections of all nodes, also of those at which no client on this machine can begin. */
-  readonly allRedirections: readonly ClientRedirection[];
+  readonly allAnnouncedEndpoints: readonly AnnouncedEndpoint[];
   /** The addresses at which further servers of a topology watched by address have answered us. */
-  readonly otherEndpoints?: readonly NodeEndpoint[];
+  readonly otherReachableEndpoints?: readonly NodeEndpoint[];
   /** Why the cluster's map could not be read. */
   readonly slotMapError?: Text | undefined;
 }
 
 /** An address that leads to a node from this machine. */
 export const findReachableNodeAddress = (
-  { entries, otherEndpoints = [] }: ClientProbeResults,
+  { entryPoints: entries, otherReachableEndpoints: otherEndpoints = [] }: ClientProbeResults,
   { id }: NodeSnapshot,
 ): ServerAddress | undefined =>
   [...entries.filter(({ outcome }) => outcome === 'reached'), ...otherEndpoints].find(
@@ -51,32 +51,32 @@ export const findReachableNodeAddress = (
 
 /** The nodes whose addresses a client is configured with. */
 export function entryNodesOf(
-  { entries }: ClientProbeResults,
+  { entryPoints: entries }: ClientProbeResults,
   topology: TopologySnapshot,
 ): readonly NodeSnapshot[] {
   const { shape, origin, nodes } = topology;
   const entryNodes = entries.map(({ node }) => node);
   const candidates = origin === 'address' ? entryNodes : nodes;
   if (shape === 'cluster') return candidates;
-  const sentinels = candidates.filter(({ intended }) => intended === 'sentinel');
+  const sentinels = candidates.filter(({ intendedRole: intended }) => intended === 'sentinel');
   if (sentinels.length > 0) return sentinels;
   return origin === 'address' ? entryNodes : [authoritativeMaster(topology) ?? []].flat();
 }
 
 /** Where a sentinel sends clients: to the master now, and to a replica after a failover. */
-export function sentinelRedirections(
+export function endpointsAnnouncedBySentinel(
   sentinel: NodeSnapshot,
   topology: TopologySnapshot,
-): ClientRedirection[] {
+): AnnouncedEndpoint[] {
   const toRedirection = (
-    role: ClientRedirection['role'],
+    role: AnnouncedEndpoint['role'],
     address: ServerAddress,
     runId: string | undefined,
-  ): ClientRedirection => ({
+  ): AnnouncedEndpoint => ({
     role,
     address,
     node:
-      topology.nodes.find((one) => 'server' in one.answer && one.answer.server.runId === runId) ??
+      topology.nodes.find((one) => 'server' in one.pollResult && one.pollResult.server.runId === runId) ??
       findNodeAt(topology, address.host, address.port),
   });
   return sentinelViewsOf(sentinel).flatMap((view) => [
@@ -88,17 +88,17 @@ export function sentinelRedirections(
 }
 
 /** Where a reply to CLUSTER SLOTS sends clients. Unlike CLUSTER NODES, it has the endpoints that are meant for them. */
-export function clusterRedirections(
+export function endpointsInClusterSlots(
   reply: unknown,
   queriedEntry: ClientEntryPoint,
   topology: TopologySnapshot,
-): ClientRedirection[] {
+): AnnouncedEndpoint[] {
   const nodesByClusterId = new Map(topology.nodes.map((node) => [clusterViewOf(node)?.myId, node]));
   const view = clusterViewOf(queriedEntry.node);
   return asArray(reply).flatMap((range) =>
     asArray(range)
       .slice(2)
-      .map((server, i): ClientRedirection => {
+      .map((server, i): AnnouncedEndpoint => {
         const [host, port, id] = asArray(server);
         const peer = view && peersById(view).get(String(id));
         return {
@@ -115,10 +115,10 @@ export function clusterRedirections(
 
 /** A node that is down fails every client, and the findings say so. Nothing is learned about its address. */
 export const isNodeReportedUp = (node: NodeSnapshot | undefined, topology: TopologySnapshot): boolean =>
-  node !== undefined && ('server' in node.answer || peerReportOn(node, topology)?.isUp === true);
+  node !== undefined && ('server' in node.pollResult || peerReportOn(node, topology)?.isUp === true);
 
 /** Whether only a node itself gives this address, and others give one that works. No MOVED reply has it then. */
-export function isSelfAddressContradictedByPeers<R extends ClientRedirection>(
+export function isSelfAddressContradictedByPeers<R extends AnnouncedEndpoint>(
   endpoint: R,
   redirections: readonly R[],
   isWorkingAddress: (other: R) => boolean,
@@ -156,11 +156,15 @@ export function withNodeEvidence(
     endpoint.node
       ? { ...endpoint, node: { ...endpoint.node, evidence: evidence.get(endpoint.node.id) } }
       : endpoint;
-  const { entries, probedRedirections, allRedirections } = probeResults;
+  const {
+    entryPoints: entries,
+    probedAnnouncedEndpoints: probedRedirections,
+    allAnnouncedEndpoints: allRedirections,
+  } = probeResults;
   return {
     ...probeResults,
-    entries: entries.map(addEvidence),
-    probedRedirections: probedRedirections.map(addEvidence),
-    allRedirections: allRedirections.map(addEvidence),
+    entryPoints: entries.map(addEvidence),
+    probedAnnouncedEndpoints: probedRedirections.map(addEvidence),
+    allAnnouncedEndpoints: allRedirections.map(addEvidence),
   };
 }

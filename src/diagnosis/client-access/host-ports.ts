@@ -21,14 +21,14 @@ export function publishedPortsOf({
   if (container?.publishedPort === undefined) return inspectedPorts;
   return [
     ...inspectedPorts,
-    { inside: port, outside: container.publishedPort, on: container.publishedOn ?? '' },
+    { containerPort: port, hostPort: container.publishedPort, hostIp: container.publishedHostIp ?? '' },
   ];
 }
 
 interface HostPortChoice {
   readonly port: number | string;
   /** The port mappings to add; empty if the port is known to be published. */
-  readonly publish: readonly string[];
+  readonly portMappingsToAdd: readonly string[];
 }
 
 /** The port on the host for each port of a container: the one that it has, or else one that no other node has. */
@@ -42,7 +42,7 @@ export class HostPortAllocator {
     private readonly topology: TopologySnapshot,
   ) {
     this.#takenPorts = new Set(
-      topology.nodes.flatMap((node) => this.#publishedPortsOf(node).map(({ outside }) => outside)),
+      topology.nodes.flatMap((node) => this.#publishedPortsOf(node).map(({ hostPort: outside }) => outside)),
     );
   }
 
@@ -58,27 +58,31 @@ export class HostPortAllocator {
 
   #choosePort(node: NodeSnapshot, containerPort: number, preferredPort: number | undefined): HostPortChoice {
     const isForOtherMachines = !isLocalhost(this.host);
-    const existingMapping = this.#publishedPortsOf(node).find((one) => one.inside === containerPort);
+    const existingMapping = this.#publishedPortsOf(node).find((one) => one.containerPort === containerPort);
     const isUsable =
-      existingMapping && !existingMapping.isRandom && !(isForOtherMachines && isLoopback(existingMapping.on));
-    if (isUsable) return { port: existingMapping.outside, publish: [] };
-    if (node.container?.networkName === 'host') return { port: containerPort, publish: [] };
+      existingMapping &&
+      !existingMapping.isRandom &&
+      !(isForOtherMachines && isLoopback(existingMapping.hostIp));
+    if (isUsable) return { port: existingMapping.hostPort, portMappingsToAdd: [] };
+    if (node.container?.networkName === 'host') return { port: containerPort, portMappingsToAdd: [] };
     if (this.topology.origin === 'address' && preferredPort === undefined)
-      return { port: PUBLISHED_PORT_PLACEHOLDER, publish: [] };
+      return { port: PUBLISHED_PORT_PLACEHOLDER, portMappingsToAdd: [] };
     let port =
-      existingMapping?.outside ??
+      existingMapping?.hostPort ??
       (preferredPort !== undefined && preferredPort <= MAX_PORT ? preferredPort : containerPort);
     while (!existingMapping && this.#takenPorts.has(port)) port++;
     this.#takenPorts.add(port);
     return {
       port,
-      publish: [`${isForOtherMachines ? '' : `${ANNOUNCED_LOOPBACK}:`}${port}:${containerPort}`],
+      portMappingsToAdd: [`${isForOtherMachines ? '' : `${ANNOUNCED_LOOPBACK}:`}${port}:${containerPort}`],
     };
   }
 
   #publishedPortsOf(node: NodeSnapshot): readonly PortBindingEvidence[] {
     if (node.container) return publishedPortsOf(node);
     const reachableAddress = findReachableNodeAddress(this.probeResults, node);
-    return reachableAddress ? [{ inside: node.port, outside: reachableAddress.port, on: '' }] : [];
+    return reachableAddress
+      ? [{ containerPort: node.port, hostPort: reachableAddress.port, hostIp: '' }]
+      : [];
   }
 }

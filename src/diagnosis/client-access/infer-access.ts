@@ -21,8 +21,8 @@ import { isHostOfNode, settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
 import { ALLOW_EXTERNAL_CLIENTS_FIX } from './access-fix';
 import {
+  type AnnouncedEndpoint,
   type ClientProbeResults,
-  type ClientRedirection,
   describeRedirection,
   describeStaleSelfAddress,
   entryNodesOf,
@@ -33,22 +33,25 @@ import { DEFAULT_BRIDGE_NETWORK, publishedPortsOf } from './host-ports';
 
 type InferredLocation = Exclude<ClientOrigin, 'host'>;
 
-export interface ClientAccessJudgment extends Omit<ClientAccessVerdict, 'isTried'> {
+export interface ClientAccessJudgment extends Omit<ClientAccessVerdict, 'wasConnectionTried'> {
   /** Whether other announcements or published ports would help. */
   readonly isFixable?: boolean;
   /** Set if the fix publishes ports, which serves other machines too. */
   readonly fixServesOtherMachines?: boolean;
 }
 
-export const unknownAccessJudgment = (reason: Text): ClientAccessJudgment => ({ answer: 'unknown', reason });
+export const unknownAccessJudgment = (reason: Text): ClientAccessJudgment => ({
+  canConnect: 'unknown',
+  reason,
+});
 
-const accessWithCaveat = (reason: Text): ClientAccessJudgment => ({ answer: 'yes', reason });
+const accessWithCaveat = (reason: Text): ClientAccessJudgment => ({ canConnect: 'yes', reason });
 
 /** Why an address does not lead to its server, or may not. */
-interface Obstacle {
+interface AddressProblem {
   readonly isCertain: boolean;
   /** Begins with the address. */
-  readonly what: Text;
+  readonly description: Text;
 }
 
 /** The host on Docker's default bridge, which containers of all networks can reach. */
@@ -84,27 +87,30 @@ const externalPortsOf = (node: NodeSnapshot): number[] =>
   isOnHostNetwork(node)
     ? listeningPortsOf(node)
     : publishedPortsOf(node)
-        .filter(({ inside, on }) => listeningPortsOf(node).includes(inside) && !isLoopback(on))
-        .map(({ outside }) => outside);
+        .filter(
+          ({ containerPort: inside, hostIp: on }) =>
+            listeningPortsOf(node).includes(inside) && !isLoopback(on),
+        )
+        .map(({ hostPort: outside }) => outside);
 
 function obstacleAt(
   clientLocation: InferredLocation,
-  { address: redirectAddress, node, isPortOnly }: ClientRedirection,
+  { address: redirectAddress, node, isPortOnly }: AnnouncedEndpoint,
   probeResults: ClientProbeResults,
   topology: TopologySnapshot,
-): Obstacle | undefined {
+): AddressProblem | undefined {
   const { host, port } = redirectAddress;
   const address = isPortOnly ? text('port {0}', port) : formatHostPort(redirectAddress);
-  const certainObstacle = (description: Text): Obstacle => ({ isCertain: true, what: description });
+  const certainObstacle = (description: Text): AddressProblem => ({ isCertain: true, description });
   const possibleObstacle = {
     isCertain: false,
-    what: text('{0}, which may not lead to that server from there', address),
+    description: text('{0}, which may not lead to that server from there', address),
   };
   const sharesHostNetwork = node !== undefined && needsHostNetwork(clientLocation, node);
   const wrongPortObstacle = certainObstacle(
     text('{0}, where {1} does not listen', address, node?.name ?? ''),
   );
-  const checkListeningPort = (): Obstacle | undefined =>
+  const checkListeningPort = (): AddressProblem | undefined =>
     node && listeningPortsOf(node).includes(port) ? undefined : wrongPortObstacle;
   const hostKind = isPortOnly ? 'host' : classifyAddress(host, topology);
   if (hostKind === 'loopback')
@@ -113,7 +119,7 @@ function obstacleAt(
       : certainObstacle(text('{0}, its own loopback address', address));
   const restriction = node && !sharesHostNetwork && describeLoopbackRestriction(node);
   if (restriction) return certainObstacle(text('{0}, but {1}', address, restriction));
-  const isReached = probeResults.probedRedirections.some(
+  const isReached = probeResults.probedAnnouncedEndpoints.some(
     (one) => one.outcome === 'reached' && formatHostPort(one.address) === formatHostPort(redirectAddress),
   );
   if (!node?.container) return isReached && isIpAddress(host) ? undefined : possibleObstacle;
@@ -138,7 +144,7 @@ function obstacleAt(
   if (isAlias && (isPublishedExternally || node.container.publishedPort === port))
     return {
       isCertain: false,
-      what: text('{0}, a name that containers know only with Docker Desktop or --add-host', address),
+      description: text('{0}, a name that containers know only with Docker Desktop or --add-host', address),
     };
   if (!isPublishedExternally && hostKind === 'host' && (isPortOnly || !isReached))
     return certainObstacle(text('{0}, but {1} is not published there', address, node.name));
@@ -154,10 +160,10 @@ function inferEntryAccess(
   topology: TopologySnapshot,
 ): ClientAccessJudgment {
   const noAccess = (reason: Text, isFixable: boolean): ClientAccessJudgment => ({
-    answer: 'no',
+    canConnect: 'no',
     reason,
     isFixable,
-    isIntended: true,
+    isIntentionallyClosed: true,
   });
   const sharesHostNetwork = (node: NodeSnapshot): boolean => needsHostNetwork(clientLocation, node);
   if (entryNodes.every(runsAsLocalProcess))
@@ -167,7 +173,7 @@ function inferEntryAccess(
   );
   const [restriction] = entryNodes.flatMap((node) => describeLoopbackRestriction(node) ?? []);
   if (acceptingNodes.length === 0 && restriction)
-    return { ...noAccess(restriction, false), cure: ALLOW_EXTERNAL_CLIENTS_FIX };
+    return { ...noAccess(restriction, false), suggestedFix: ALLOW_EXTERNAL_CLIENTS_FIX };
   if (topology.origin === 'address')
     return unknownAccessJudgment(text('run “status” with the address there to find out'));
   const node = acceptingNodes.find(
@@ -175,7 +181,7 @@ function inferEntryAccess(
   );
   if (!node?.container) {
     const loopbackAddress = acceptingNodes
-      .map(({ container }) => container?.publishedOn)
+      .map(({ container }) => container?.publishedHostIp)
       .find((one) => isLoopback(one ?? ''));
     return noAccess(
       loopbackAddress
@@ -196,10 +202,10 @@ function inferEntryAccess(
     return accessWithCaveat(
       text('only at addresses such as {0}, as the default bridge resolves no names', `${ip}:${node.port}`),
     );
-  const seedAddress = `${sharedNetwork?.holder ?? name}:${node.port}`;
+  const seedAddress = `${sharedNetwork?.holderName ?? name}:${node.port}`;
   return {
-    answer: 'yes',
-    way: sharedNetwork
+    canConnect: 'yes',
+    seedAddress: sharedNetwork
       ? text('at {0}', seedAddress)
       : text('at {0} on the network {1}', seedAddress, networkName),
   };
@@ -213,28 +219,28 @@ export function inferClientAccess(
   downReason: Text | undefined,
 ): ClientAccessJudgment {
   const entryNodes = entryNodesOf(probeResults, topology).filter(
-    (node) => 'server' in node.answer && (node.container || topology.origin === 'address'),
+    (node) => 'server' in node.pollResult && (node.container || topology.origin === 'address'),
   );
   if (entryNodes.length === 0) return unknownAccessJudgment(text('no server to begin at is responding'));
   const entryJudgment = inferEntryAccess(clientLocation, entryNodes, topology);
-  if (entryJudgment.answer === 'no') return entryJudgment;
+  if (entryJudgment.canConnect === 'no') return entryJudgment;
   if (downReason) return unknownAccessJudgment(downReason);
   const obstacles = new Map(
-    probeResults.allRedirections.map((redirection) => [
+    probeResults.allAnnouncedEndpoints.map((redirection) => [
       redirection,
       obstacleAt(clientLocation, redirection, probeResults, topology),
     ]),
   );
-  const staleRedirections = probeResults.allRedirections.filter(
+  const staleRedirections = probeResults.allAnnouncedEndpoints.filter(
     (redirection) =>
       obstacles.get(redirection) &&
       isSelfAddressContradictedByPeers(
         redirection,
-        probeResults.allRedirections,
+        probeResults.allAnnouncedEndpoints,
         (other) => !obstacles.get(other),
       ),
   );
-  const obstructedRedirections = probeResults.allRedirections.flatMap((redirection) => {
+  const obstructedRedirections = probeResults.allAnnouncedEndpoints.flatMap((redirection) => {
     const obstacle = obstacles.get(redirection);
     return obstacle &&
       !staleRedirections.includes(redirection) &&
@@ -245,31 +251,31 @@ export function inferClientAccess(
   const blockedMaster = obstructedRedirections.find(({ role, isCertain }) => role === 'master' && isCertain);
   if (blockedMaster)
     return {
-      answer: 'no',
-      reason: describeRedirection(topology, blockedMaster.what),
+      canConnect: 'no',
+      reason: describeRedirection(topology, blockedMaster.description),
       ...(blockedMaster.node && describeLoopbackRestriction(blockedMaster.node)
-        ? { cure: ALLOW_EXTERNAL_CLIENTS_FIX }
+        ? { suggestedFix: ALLOW_EXTERNAL_CLIENTS_FIX }
         : { isFixable: true }),
       // Servers that the user reaches at a loopback address, and that name no other, are a setup for one machine.
-      isIntended:
+      isIntentionallyClosed:
         topology.origin === 'address' &&
-        probeResults.entries.every(({ address }) => isLocalhost(address.host)),
+        probeResults.entryPoints.every(({ address }) => isLocalhost(address.host)),
     };
   if (topology.origin === 'address') return entryJudgment;
   const possiblyBlockedMaster = obstructedRedirections.find(({ role }) => role === 'master');
   if (possiblyBlockedMaster)
     return {
-      answer: 'unknown',
-      reason: describeRedirection(topology, possiblyBlockedMaster.what),
+      canConnect: 'unknown',
+      reason: describeRedirection(topology, possiblyBlockedMaster.description),
       isFixable: true,
     };
   if (staleRedirections[0])
-    return { answer: entryJudgment.answer, reason: describeStaleSelfAddress(staleRedirections[0]) };
+    return { canConnect: entryJudgment.canConnect, reason: describeStaleSelfAddress(staleRedirections[0]) };
   const blockedReplica = obstructedRedirections.find(({ isCertain }) => isCertain);
   if (!blockedReplica) return entryJudgment;
   return {
-    answer: entryJudgment.answer,
-    reason: text('for reads or after a failover it may be sent to {0}', blockedReplica.what),
+    canConnect: entryJudgment.canConnect,
+    reason: text('for reads or after a failover it may be sent to {0}', blockedReplica.description),
     isFixable: true,
   };
 }

@@ -1,5 +1,4 @@
 import { findPublishedAddress, remoteHostOf } from '../../core/model/addresses/addresses';
-import { hasDownFlag } from '../../core/model/answers/peer-reports';
 import { formatHostPort } from '../../core/model/connection-info';
 import { joinFirstThreeNames } from '../../core/model/node-names';
 import type {
@@ -8,6 +7,7 @@ import type {
   ClientOrigin,
   ConnectionOutcome,
 } from '../../core/model/observed/client-access';
+import { hasDownFlag } from '../../core/model/poll-results/peer-reports';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
@@ -64,7 +64,7 @@ function describeInconclusiveProbe(probe: ProbedEndpoint): Text {
 export function judgeClientAccess(
   resultsWithoutEvidence: ClientProbeResults,
   topology: TopologySnapshot,
-): Omit<ClientAccess, 'machine'> {
+): Omit<ClientAccess, 'localHostName'> {
   const probeResults = withNodeEvidence(topology, resultsWithoutEvidence);
   const downReason = findTopologyDownReason(probeResults, topology);
   const hostJudgment =
@@ -78,24 +78,28 @@ export function judgeClientAccess(
     isTried: boolean,
   ): ClientAccessVerdict => ({
     ...judgment,
-    isTried,
+    wasConnectionTried: isTried,
     // Whoever created it here has chosen where its clients are.
-    isIntended: judgment.isIntended || (clientLocation !== 'host' && topology.origin === 'created'),
-    cure: isFixable
+    isIntentionallyClosed:
+      judgment.isIntentionallyClosed || (clientLocation !== 'host' && topology.origin === 'created'),
+    suggestedFix: isFixable
       ? planClientAccessFix(
           probeResults,
           topology,
           fixServesOtherMachines ? 'remote' : clientLocation,
           containerJudgment,
         )
-      : judgment.cure,
+      : judgment.suggestedFix,
   });
   // For a remote engine, this machine is another machine.
-  const isRemote = topology.origin !== 'address' && remoteHostOf(topology.engine) !== undefined;
+  const isRemote = topology.origin !== 'address' && remoteHostOf(topology.engineId) !== undefined;
   const isRemoteProvenByHost =
-    isRemote && hostJudgment.answer === 'yes' && !hostJudgment.reason && remoteJudgment.answer === 'unknown';
+    isRemote &&
+    hostJudgment.canConnect === 'yes' &&
+    !hostJudgment.reason &&
+    remoteJudgment.canConnect === 'unknown';
   return {
-    host: toVerdict('host', hostJudgment, probeResults.entries.length > 0),
+    host: toVerdict('host', hostJudgment, probeResults.entryPoints.length > 0),
     container: toVerdict('container', containerJudgment, false),
     remote: toVerdict('remote', isRemoteProvenByHost ? hostJudgment : remoteJudgment, isRemoteProvenByHost),
   };
@@ -107,23 +111,25 @@ function judgeEntryAccess(
   topology: TopologySnapshot,
 ): ClientAccessJudgment | undefined {
   const entryNodes = entryNodesOf(probeResults, topology);
-  const entryProbes = probeResults.entries.filter(({ node }) => entryNodes.some(({ id }) => id === node.id));
+  const entryProbes = probeResults.entryPoints.filter(({ node }) =>
+    entryNodes.some(({ id }) => id === node.id),
+  );
   if (entryProbes.some(({ outcome }) => outcome === 'reached')) return undefined;
   const [probe] = entryProbes;
   const failedProbe = entryProbes.find((one) => hasProbeFailed(one, topology));
   if (failedProbe && !entryProbes.some(({ outcome }) => outcome === 'unverified'))
-    return { answer: 'no', reason: text('it connects to {0}', describeProbe(failedProbe)) };
+    return { canConnect: 'no', reason: text('it connects to {0}', describeProbe(failedProbe)) };
   if (probe) return unknownAccessJudgment(describeInconclusiveProbe(probe));
-  const runningNodes = entryNodes.filter((node) => node.container && 'server' in node.answer);
+  const runningNodes = entryNodes.filter((node) => node.container && 'server' in node.pollResult);
   if (runningNodes.length === 0)
     return unknownAccessJudgment(
       entryNodes[0]
         ? text('{0} is not responding', joinFirstThreeNames(entryNodes))
         : text('no master is responding'),
     );
-  const onlyOn = findPublishedAddress(topology.engine, runningNodes[0]?.container)?.onlyOn;
+  const onlyOn = findPublishedAddress(topology.engineId, runningNodes[0]?.container)?.onlyOnMachine;
   return {
-    answer: 'no',
+    canConnect: 'no',
     reason: onlyOn
       ? text('the ports are published only on the loopback address of {0}', onlyOn)
       : text('no port of {0} is published', joinFirstThreeNames(runningNodes)),
@@ -133,16 +139,16 @@ function judgeEntryAccess(
 
 /** Why clients fail wherever they are, so that their addresses cannot be judged; undefined if they do not. */
 function findTopologyDownReason(
-  { entries, allRedirections, slotMapError }: ClientProbeResults,
+  { entryPoints: entries, allAnnouncedEndpoints: allRedirections, slotMapError }: ClientProbeResults,
   { nodes }: TopologySnapshot,
 ): Text | undefined {
   if (slotMapError) return slotMapError;
   const reachedNodes = entries.filter(({ outcome }) => outcome === 'reached').map(({ node }) => node);
-  const answers = (reachedNodes.length > 0 ? reachedNodes : nodes).map(({ answer }) => answer);
-  if (answers.some((answer) => answer.kind === 'data' && answer.cluster?.state === 'fail'))
+  const pollResults = (reachedNodes.length > 0 ? reachedNodes : nodes).map(({ pollResult }) => pollResult);
+  if (pollResults.some((pollResult) => pollResult.kind === 'data' && pollResult.cluster?.state === 'fail'))
     return text('the cluster is down');
-  const sentinels = answers.filter((answer) => answer.kind === 'sentinel');
-  const views = sentinels.flatMap((answer) => answer.views);
+  const sentinels = pollResults.filter((pollResult) => pollResult.kind === 'sentinel');
+  const views = sentinels.flatMap((pollResult) => pollResult.masterViews);
   if (sentinels.length > 0 && views.every(({ flags }) => hasDownFlag(flags)))
     return text('the sentinels know no working master');
   const redirectionToDemotedMaster = allRedirections.find(
@@ -164,47 +170,51 @@ function judgeRedirections(
   probeResults: ClientProbeResults,
   topology: TopologySnapshot,
 ): ClientAccessJudgment {
-  const isStale = (probe: ClientProbeResults['probedRedirections'][number]): boolean =>
+  const isStale = (probe: ClientProbeResults['probedAnnouncedEndpoints'][number]): boolean =>
     probe.outcome === 'silent' &&
     isSelfAddressContradictedByPeers(
       probe,
-      probeResults.probedRedirections,
+      probeResults.probedAnnouncedEndpoints,
       ({ outcome }) => outcome === 'reached',
     );
-  const followedRedirections = probeResults.probedRedirections.filter((probe) => !isStale(probe));
+  const followedRedirections = probeResults.probedAnnouncedEndpoints.filter((probe) => !isStale(probe));
   const masters = followedRedirections.filter(({ role }) => role === 'master');
   // Another address does not help if the server itself rejects clients, or listens only inside its container.
   const isFixable = (probe: ProbedEndpoint): boolean => {
-    const entry = probeResults.entries.find(({ node }) => node.id === probe.node?.id);
+    const entry = probeResults.entryPoints.find(({ node }) => node.id === probe.node?.id);
     return probe.outcome !== 'refused' && !(entry && hasProbeFailed(entry, topology));
   };
   const failedProbe = masters.find((probe) => hasProbeFailed(probe, topology));
   if (failedProbe)
     return {
-      answer: 'no',
+      canConnect: 'no',
       reason: describeRedirection(topology, describeProbe(failedProbe)),
       isFixable: isFixable(failedProbe),
     };
   const inconclusiveProbe = masters.find(({ outcome }) => outcome !== 'reached');
   if (inconclusiveProbe) return unknownAccessJudgment(describeInconclusiveProbe(inconclusiveProbe));
-  const staleRedirection = probeResults.probedRedirections.find(isStale);
-  if (staleRedirection) return { answer: 'yes', reason: describeStaleSelfAddress(staleRedirection) };
+  const staleRedirection = probeResults.probedAnnouncedEndpoints.find(isStale);
+  if (staleRedirection) return { canConnect: 'yes', reason: describeStaleSelfAddress(staleRedirection) };
   const failedReplicaProbe = followedRedirections.find((probe) => hasProbeFailed(probe, topology));
   if (failedReplicaProbe)
     return {
-      answer: 'yes',
+      canConnect: 'yes',
       reason: text('for reads or after a failover it may be sent to {0}', describeProbe(failedReplicaProbe)),
       isFixable: isFixable(failedReplicaProbe),
     };
-  return { answer: 'yes', way: CLIENT_REQUIREMENTS[topology.shape], ...findCaveats(probeResults, topology) };
+  return {
+    canConnect: 'yes',
+    seedAddress: CLIENT_REQUIREMENTS[topology.shape],
+    ...findCaveats(probeResults, topology),
+  };
 }
 
 function findCaveats(
-  { entries, probedRedirections }: ClientProbeResults,
+  { entryPoints: entries, probedAnnouncedEndpoints: probedRedirections }: ClientProbeResults,
   topology: TopologySnapshot,
 ): Partial<ClientAccessJudgment> {
   const [entry] = entries;
-  const isOnlyInDocker = ({ node: { container } }: ClientProbeResults['entries'][number]): boolean =>
+  const isOnlyInDocker = ({ node: { container } }: ClientProbeResults['entryPoints'][number]): boolean =>
     container !== undefined && container.networkName !== 'host' && container.publishedPort === undefined;
   if (entry && entries.every(isOnlyInDocker))
     return {

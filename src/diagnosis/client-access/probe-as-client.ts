@@ -3,7 +3,7 @@ import type { ServerAddress } from '../../core/model/addresses/server-url';
 import { areAllNodesStopped } from '../../core/model/capabilities';
 import { formatHostPort } from '../../core/model/connection-info';
 import { errorMessage } from '../../core/model/failure';
-import { awaitsManualWiring } from '../../core/model/manual-mode';
+import { awaitsManualSetup } from '../../core/model/manual-mode';
 import type { ClientAccess, ConnectionOutcome } from '../../core/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -12,12 +12,12 @@ import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 import { directRoutesTo } from '../../core/redis/dial';
 import {
+  type AnnouncedEndpoint,
   type ClientEntryPoint,
   type ClientProbeResults,
-  type ClientRedirection,
-  clusterRedirections,
+  endpointsAnnouncedBySentinel,
+  endpointsInClusterSlots,
   type NodeEndpoint,
-  sentinelRedirections,
 } from './client-route';
 import { identifyServerAt } from './identify';
 import { judgeClientAccess } from './judge-access';
@@ -40,12 +40,12 @@ export async function probeEndpointsAsClient(
     origin === 'kubernetes' ||
     state !== 'complete' ||
     areAllNodesStopped(topology) ||
-    awaitsManualWiring(topology)
+    awaitsManualSetup(topology)
   )
     return undefined;
-  if (topology.manual?.hiddenFindings) return undefined;
+  if (topology.manualMode?.findingsObstacle) return undefined;
   const reachableEntries = entryPointsOf(source, topology);
-  const answeringEntries = reachableEntries.filter(({ node }) => 'server' in node.answer);
+  const answeringEntries = reachableEntries.filter(({ node }) => 'server' in node.pollResult);
   const seedEntries = reachableEntries.filter(({ isSeed }) => isSeed);
   // The given address may be that of a balancer, which stands for no single node.
   const entries =
@@ -64,12 +64,12 @@ export async function probeEndpointsAsClient(
     .filter((node) => origin !== 'address' && !entries.some((entry) => entry.node === node))
     .map((node): ClientEntryPoint => ({ node, address: { host: hostOf(node) ?? '', port: node.port } }));
   const queriedEntries = [...entries, ...unpublishedEntries]
-    .filter(({ node }) => node.answer.kind === (topology.shape === 'cluster' ? 'data' : 'sentinel'))
+    .filter(({ node }) => node.pollResult.kind === (topology.shape === 'cluster' ? 'data' : 'sentinel'))
     .slice(0, MAX_QUERIED_NODES);
   const replies = await Promise.allSettled(
     queriedEntries.map((entry) => readRedirections(source, entry, topology)),
   );
-  const distinctRedirections = (results: typeof replies): ClientRedirection[] => {
+  const distinctRedirections = (results: typeof replies): AnnouncedEndpoint[] => {
     const redirections = results.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
     return distinctBy(
       redirections,
@@ -83,10 +83,10 @@ export async function probeEndpointsAsClient(
   const rejection =
     allRedirections.length === 0 ? replies.find((one) => one.status === 'rejected') : undefined;
   return {
-    probedRedirections: await Promise.all(localRedirections.map(probeWithCache)),
-    allRedirections,
-    entries: await entryProbes,
-    otherEndpoints: origin === 'address' ? answeringEntries : [],
+    probedAnnouncedEndpoints: await Promise.all(localRedirections.map(probeWithCache)),
+    allAnnouncedEndpoints: allRedirections,
+    entryPoints: await entryProbes,
+    otherReachableEndpoints: origin === 'address' ? answeringEntries : [],
     slotMapError: rejection && text('{0} failed: {1}', 'CLUSTER SLOTS', errorMessage(rejection.reason)),
   };
 }
@@ -95,7 +95,7 @@ export const clientAccessFromProbe = (
   probeResults: ClientProbeResults | undefined,
   topologyWithEvidence: TopologySnapshot,
 ): ClientAccess | undefined =>
-  probeResults && { machine: hostname(), ...judgeClientAccess(probeResults, topologyWithEvidence) };
+  probeResults && { localHostName: hostname(), ...judgeClientAccess(probeResults, topologyWithEvidence) };
 
 function entryPointsOf(
   source: ClientProbeSource,
@@ -104,7 +104,7 @@ function entryPointsOf(
   return nodes.flatMap((node) => {
     const target = source.targetTo(node.id);
     // Without a published port, a client on the engine's machine may still use the container's address.
-    const address = target?.published ?? (target && directRoutesTo(target)[0]);
+    const address = target?.publishedAddress ?? (target && directRoutesTo(target)[0]);
     return address
       ? { node, address: { host: address.host, port: address.port }, isSeed: target?.isUserGivenAddress }
       : [];
@@ -115,10 +115,10 @@ async function readRedirections(
   source: ClientProbeSource,
   entry: ClientEntryPoint,
   topology: TopologySnapshot,
-): Promise<ClientRedirection[]> {
-  if (topology.shape !== 'cluster') return sentinelRedirections(entry.node, topology);
+): Promise<AnnouncedEndpoint[]> {
+  if (topology.shape !== 'cluster') return endpointsAnnouncedBySentinel(entry.node, topology);
   const connection = await source.connectionTo(entry.node.id);
-  return clusterRedirections(await connection.run(['CLUSTER', 'SLOTS']), entry, topology);
+  return endpointsInClusterSlots(await connection.run(['CLUSTER', 'SLOTS']), entry, topology);
 }
 
 const isSameAddress = (a: ServerAddress | undefined, b: ServerAddress): boolean =>
@@ -132,20 +132,21 @@ async function probeEndpoint(
 ): Promise<ConnectionOutcome> {
   try {
     const target = source.targetTo(node?.id ?? '') ?? source.targetTo(tlsFallbackNode?.id ?? '');
-    const { id = '', answer } = node ?? {};
-    const runId = answer && 'server' in answer ? answer.server.runId : undefined;
+    const { id = '', pollResult } = node ?? {};
+    const runId = pollResult && 'server' in pollResult ? pollResult.server.runId : undefined;
     // The server has just answered at this very address, or has just failed to.
     const route = runId === undefined ? undefined : (await source.connectionTo(id)).route;
-    if (route && route !== 'tunnel' && isSameAddress(target?.[route], address)) return { outcome: 'reached' };
+    const routeAddress = route === 'published' ? target?.publishedAddress : target?.containerAddress;
+    if (route && route !== 'tunnel' && isSameAddress(routeAddress, address)) return { outcome: 'reached' };
     if (
-      answer?.kind === 'notAsked' &&
-      answer.reason === 'outOfReach' &&
-      isSameAddress(target?.published, address)
+      pollResult?.kind === 'notAsked' &&
+      pollResult.reason === 'outOfReach' &&
+      isSameAddress(target?.publishedAddress, address)
     )
-      return { outcome: 'silent', cause: answer.cause ?? '' };
+      return { outcome: 'silent', cause: pollResult.cause ?? '' };
     const listClients = async (): Promise<string> =>
       String(await (await source.connectionTo(id)).run(['CLIENT', 'LIST', 'TYPE', 'normal']));
-    return await identifyServerAt(address, { runId, tls: await target?.tls?.(), listClients });
+    return await identifyServerAt(address, { runId, tls: await target?.readTlsIdentity?.(), listClients });
   } catch (error) {
     return { outcome: 'unverified', cause: errorMessage(error) };
   }

@@ -56,7 +56,7 @@ async function readFileOrCat(engine: Engine, id: string, path: string): Promise<
 async function readIdentity(engine: Engine, { row, startup }: DiscoveredContainer): Promise<TlsIdentity> {
   const { id, name } = row.facts;
   const files = startup?.tls?.files;
-  if (files?.authority === undefined)
+  if (files?.caCertificate === undefined)
     throw new Failure(text('The configuration of {0} does not name a CA certificate', name), {
       next: adviseAddingSettings('tls-ca-cert-file'),
     });
@@ -66,11 +66,11 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
       throw new Failure(what, { why: errorMessage(error), next, cause: error });
     });
   const authority = await readRequiredFile(
-    files.authority,
+    files.caCertificate,
     text('The CA certificate of {0} could not be read', name),
   );
-  const { mutual, own } = files;
-  if (!mutual) return { authority };
+  const { requiresClientCertificate: mutual, clientCertificate: own } = files;
+  if (!mutual) return { caCertificate: authority };
   if (!own)
     throw new Failure(
       text(
@@ -84,7 +84,7 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
     readRequiredFile(own.certificate, what),
     readRequiredFile(own.key, what),
   ]);
-  return { authority, clientCertificate: { certificate, key, passphrase: own.passphrase } };
+  return { caCertificate: authority, clientCertificate: { certificate, key, passphrase: own.passphrase } };
 }
 
 const adviseAddingSettings = (settings: string): Text =>

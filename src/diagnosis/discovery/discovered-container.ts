@@ -1,22 +1,25 @@
-import { type ContainerRow, containerNameBeforeSetAside } from '../../core/docker/containers/container-row';
+import {
+  type ContainerSummary,
+  originalNameOfReplacedContainer,
+} from '../../core/docker/containers/container-row';
 import { DEFAULT_SENTINEL_PORT, type ServerStartup } from '../../core/docker/servers/read-startup';
 import { composeServiceOf } from '../../core/model/compose-labels';
-import type { ContainerFacts, NodeAnswer } from '../../core/model/snapshot';
+import type { ContainerFacts, PollResult } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
 import { groupingKeyOf } from './grouping/peer-references';
 import {
   type ContainerObservation,
   hostPortLeadingTo,
-  kindOfAnswer,
-  type LiveAnswer,
+  type NodeReply,
   serverIdsIn,
+  serverKindOfReply,
 } from './grouping/server-observation';
 
 /** A container that may run servers, and what is known about them so far. */
 export class DiscoveredContainer {
   startup: ServerStartup | undefined;
   /** The container whose network it shares. */
-  networkOwner: ContainerRow | undefined;
+  networkOwner: ContainerSummary | undefined;
   /** Whether other containers share its network. */
   isNetworkOwner = false;
   readonly servers = new Map<number, DiscoveredServer>();
@@ -35,7 +38,7 @@ export class DiscoveredContainer {
   readonly #portsEverQueued = new Set<number>();
   readonly #tlsPorts = new Set<number>();
 
-  constructor(public row: ContainerRow) {
+  constructor(public row: ContainerSummary) {
     this.#rememberAddresses();
   }
 
@@ -49,7 +52,7 @@ export class DiscoveredContainer {
   }
 
   get #isConnected(): boolean {
-    return this.isRunning && this.row.facts.cutOffFrom === undefined;
+    return this.isRunning && this.row.facts.disconnectedFromNetwork === undefined;
   }
 
   get isRunning(): boolean {
@@ -78,14 +81,14 @@ export class DiscoveredContainer {
   }
 
   /** Updates the container from the engine's list. After a restart, earlier results no longer apply. */
-  update(row: ContainerRow): void {
+  update(row: ContainerSummary): void {
     if (!this.isRunning && row.facts.state === 'running') {
       this.nextProbeAt = 0;
       this.probeAttempts = 0;
       this.#portsEverQueued.clear();
       this.#tlsPorts.clear();
       this.nonServerPorts.clear();
-      for (const server of this.servers.values()) server.answer = undefined;
+      for (const server of this.servers.values()) server.pollResult = undefined;
     }
     // A container that stopped before its server answered, such as a sentinel that rejects its own file, is known only
     // from its files.
@@ -131,11 +134,11 @@ export class DiscoveredContainer {
 /** A server discovered in a container, and its latest answer. */
 export class DiscoveredServer {
   /** Its latest answer; undefined before the first. */
-  answer: NodeAnswer | undefined;
+  pollResult: PollResult | undefined;
   /** The topology it was last part of. */
   lastTopologyId: string | undefined;
   /** The latest answer from a time when it responded. */
-  #lastLiveAnswer: LiveAnswer | undefined;
+  #lastReply: NodeReply | undefined;
   #groupingKey = '';
 
   constructor(
@@ -171,16 +174,16 @@ export class DiscoveredServer {
   /** Set if it uses TLS: whether it requires client certificates, which is assumed unless configured otherwise. */
   get tls(): 'server' | 'mutual' | undefined {
     if (!this.container.usesTls(this.port)) return undefined;
-    return this.container.startup?.tls?.files.mutual === false ? 'server' : 'mutual';
+    return this.container.startup?.tls?.files.requiresClientCertificate === false ? 'server' : 'mutual';
   }
 
   /** Stores an answer. @returns whether it mentions other peers than before */
-  storeAnswer(answer: NodeAnswer): boolean {
-    this.answer = answer;
-    if (answer.kind !== 'data' && answer.kind !== 'sentinel') return false;
-    const newGroupingKey = groupingKeyOf(answer);
+  storePollResult(pollResult: PollResult): boolean {
+    this.pollResult = pollResult;
+    if (pollResult.kind !== 'data' && pollResult.kind !== 'sentinel') return false;
+    const newGroupingKey = groupingKeyOf(pollResult);
     const hasChanged = newGroupingKey !== this.#groupingKey;
-    this.#lastLiveAnswer = answer;
+    this.#lastReply = pollResult;
     this.#groupingKey = newGroupingKey;
     return hasChanged;
   }
@@ -188,40 +191,41 @@ export class DiscoveredServer {
   /** The observation that is used for grouping. */
   get observation(): ContainerObservation {
     const { row, startup, notRunSinceDiscovery, formerAddresses, networkOwner } = this.container;
-    const lastLiveAnswer = this.#lastLiveAnswer;
-    const isResponding = row.facts.state === 'running' && this.answer === lastLiveAnswer;
+    const lastReply = this.#lastReply;
+    const isResponding = row.facts.state === 'running' && this.pollResult === lastReply;
     return {
-      row,
+      container: row,
       port: this.port,
       id: this.id,
       name: this.name,
-      kind: lastLiveAnswer ? kindOfAnswer(lastLiveAnswer) : kindFromStartup(startup, this.port),
+      kind: lastReply ? serverKindOfReply(lastReply) : kindFromStartup(startup, this.port),
       rejectsOurLogin:
-        !lastLiveAnswer && this.answer?.kind === 'unreachable' && this.answer.reason === 'auth',
-      aliases: networkOwner
+        !lastReply && this.pollResult?.kind === 'unreachable' && this.pollResult.reason === 'auth',
+      networkAliases: networkOwner
         ? [networkOwner.facts.name, composeServiceOf(networkOwner) ?? []].flat()
-        : (startup?.aliases ?? []),
-      links: startup?.links,
+        : (startup?.networkAliases ?? []),
+      linkAliases: startup?.links,
       startsServer: startup?.isServer === true,
-      otherPort: startup?.mayStartSeveral ? undefined : startup?.otherPort,
+      otherPort: startup?.mayStartSeveralServers ? undefined : startup?.otherPort,
       tls: this.tls,
-      isOnlyServer: startup?.mayStartSeveral === false,
+      isOnlyServer: startup?.mayStartSeveralServers === false,
       isCreatedByUs: false,
       notRunSinceDiscovery,
       formerAddresses,
-      liveAnswer: isResponding ? lastLiveAnswer : undefined,
-      ids: lastLiveAnswer ? serverIdsIn(lastLiveAnswer) : this.storedNodeIds,
+      currentReply: isResponding ? lastReply : undefined,
+      ids: lastReply ? serverIdsIn(lastReply) : this.storedNodeIds,
       lastTopologyId: this.lastTopologyId,
-      configuredMonitors: lastLiveAnswer ? [] : (startup?.monitors ?? []),
-      configuredMaster: startup?.mayStartSeveral && lastLiveAnswer ? undefined : startup?.likelyReplicaOf,
+      configuredMonitoredMasters: lastReply ? [] : (startup?.monitoredMasters ?? []),
+      configuredMaster: startup?.mayStartSeveralServers && lastReply ? undefined : startup?.likelyReplicaOf,
     };
   }
 }
 
 function kindFromStartup(startup: ServerStartup | undefined, port: number): ContainerObservation['kind'] {
   if (startup?.isSentinel || (port === DEFAULT_SENTINEL_PORT && !startup?.isServer)) return 'sentinel';
-  return startup?.clusterFile ? 'cluster' : 'data';
+  return startup?.clusterConfigFile ? 'cluster' : 'data';
 }
 
 /** A container that was set aside while it was being recreated is still the same node. */
-const stableNameOf = ({ name, id }: ContainerFacts): string => containerNameBeforeSetAside(name, id) ?? name;
+const stableNameOf = ({ name, id }: ContainerFacts): string =>
+  originalNameOfReplacedContainer(name, id) ?? name;

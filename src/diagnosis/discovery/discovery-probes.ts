@@ -18,7 +18,7 @@ import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
 import { areDeployedTogether } from './grouping/container-proximity';
-import { answersTlsHandshake, type PortProbeVerdict, probeServer } from './probe';
+import { type PortProbeVerdict, probeServer, respondsToTlsHandshake } from './probe';
 
 interface DiscoveryProbeOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {
   readonly loginOf: (server: DiscoveredServer) => Promise<Login | undefined>;
@@ -163,10 +163,13 @@ export class DiscoveryProbes {
     const referencedPorts = [...container.unprobedReferencedPorts];
     container.unprobedReferencedPorts.clear();
     if (container.servers.size > 0 && !container.notRunSinceDiscovery) {
-      const { servers } = await probePorts(await filterToContainerPorts(referencedPorts, tools), tools);
+      const { serverPorts: servers } = await probePorts(
+        await filterToContainerPorts(referencedPorts, tools),
+        tools,
+      );
       return this.#queryNewServers(container, servers, tools);
     }
-    const { verdict, servers } = await probeContainer(startup, tools);
+    const { verdict, serverPorts: servers } = await probeContainer(startup, tools);
     container.probeAttempts++;
     if (servers.length > 0) {
       container.setRespondingPorts(servers);
@@ -202,7 +205,9 @@ export class DiscoveryProbes {
     const { now } = this.options;
     await Promise.all(
       container.getOrAddServers(ports).map(async (server) => {
-        server.storeAnswer(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
+        server.storePollResult(
+          await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll),
+        );
       }),
     );
   }
@@ -252,10 +257,10 @@ export class DiscoveryProbes {
     };
     const connect = (port: number) => {
       const server = serverAt(port);
-      return connections.to(connectionPoolKey(server.node), targetAt(server));
+      return connections.connectionTo(connectionPoolKey(server.node), targetAt(server));
     };
     const probeTls = async (port: number) => {
-      const isTls = await answersTlsHandshake(targetAt(serverAt(port)));
+      const isTls = await respondsToTlsHandshake(targetAt(serverAt(port)));
       if (isTls) container.recordTlsPort(port);
       return isTls;
     };
@@ -266,7 +271,7 @@ export class DiscoveryProbes {
     };
     const { row, nonServerPorts } = container;
     const sharesNetwork =
-      row.hostNetwork || container.isNetworkOwner || container.startup?.networkContainerId !== undefined;
+      row.usesHostNetwork || container.isNetworkOwner || container.startup?.networkContainerId !== undefined;
     return {
       engine,
       log,
@@ -275,7 +280,7 @@ export class DiscoveryProbes {
       connect,
       probeTls,
       close,
-      foreignPorts: nonServerPorts,
+      nonServerPorts,
     };
   }
 }
@@ -284,7 +289,7 @@ interface ContainerProbeResult {
   /** The most informative verdict among its ports. */
   readonly verdict: PortProbeVerdict;
   /** The ports where servers respond, in ascending order. */
-  readonly servers: readonly number[];
+  readonly serverPorts: readonly number[];
 }
 
 export interface PortProbeTools {
@@ -302,7 +307,7 @@ export interface PortProbeTools {
   readonly probeTls: (port: number) => Promise<boolean>;
   readonly close: (port: number) => void;
   /** Ports of the container where something other than a server replied. */
-  readonly foreignPorts: Set<number>;
+  readonly nonServerPorts: Set<number>;
 }
 
 const MAX_PROBED_PORTS = 24;
@@ -340,16 +345,16 @@ export async function probeContainer(
   tools: PortProbeTools,
 ): Promise<ContainerProbeResult> {
   const expectedPort = startup.expectedPort;
-  const startsSingleServer = startup.isServer && !startup.mayStartSeveral;
+  const startsSingleServer = startup.isServer && !startup.mayStartSeveralServers;
   const probeOnePort = startsSingleServer ? probePlainThenTls : probePort;
   if (startsSingleServer && (startup.port !== undefined || !tools.sharesNetwork)) {
     const verdict = await probeOnePort(expectedPort, tools);
     const isConclusive = verdict !== 'closed' || startup.port !== undefined;
-    if (isConclusive) return { verdict, servers: isServerVerdict(verdict) ? [expectedPort] : [] };
+    if (isConclusive) return { verdict, serverPorts: isServerVerdict(verdict) ? [expectedPort] : [] };
   }
   const ports = await readContainerClientPorts(tools);
   return probePorts(
-    startup.mayStartSeveral ? ports : pickLikeliestPort(ports, expectedPort),
+    startup.mayStartSeveralServers ? ports : pickLikeliestPort(ports, expectedPort),
     tools,
     probeOnePort,
   );
@@ -368,7 +373,7 @@ async function probePorts(
   );
   return {
     verdict: VERDICTS_BY_PRIORITY.find((one) => verdicts.some((v) => v.verdict === one)) ?? 'closed',
-    servers: verdicts.filter((v) => isServerVerdict(v.verdict)).map((v) => v.port),
+    serverPorts: verdicts.filter((v) => isServerVerdict(v.verdict)).map((v) => v.port),
   };
 }
 
@@ -384,12 +389,12 @@ async function probePlainThenTls(port: number, tools: PortProbeTools): Promise<P
 }
 
 async function probePort(port: number, tools: PortProbeTools): Promise<PortProbeVerdict> {
-  if (tools.foreignPorts.has(port)) return 'other';
+  if (tools.nonServerPorts.has(port)) return 'other';
   const rawVerdict = await probeServer(tools.connect(port), timeLimits.poll);
   // Without certificates, no connection was attempted, so first check whether anything is listening.
   const verdict = rawVerdict === 'sealed' && !(await tools.probeTls(port)) ? 'closed' : rawVerdict;
   if (!isServerVerdict(verdict)) tools.close(port);
-  if (verdict === 'other') tools.foreignPorts.add(port);
+  if (verdict === 'other') tools.nonServerPorts.add(port);
   tools.log.debug(`${tools.container.name}, port ${port}: ${VERDICT_DESCRIPTIONS[verdict]}`);
   return verdict;
 }

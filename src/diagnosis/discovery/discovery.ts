@@ -1,15 +1,15 @@
 import { networkInterfaces } from 'node:os';
 import {
-  type ContainerRow,
-  containerNameBeforeSetAside,
+  type ContainerSummary,
   isContainerRunningOrPaused,
   isDuplicateDuringReplacement,
+  originalNameOfReplacedContainer,
 } from '../../core/docker/containers/container-row';
 import type { Engine } from '../../core/docker/engine';
 import { isLocalhost } from '../../core/model/addresses/addresses';
 import { errorMessage, warnOnError } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
-import type { ContainerFacts, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { ContainerFacts, NodeSnapshot, PollResult, TopologySnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { getOrCreate, groupBy } from '../../core/model/util/collections';
 import type { DiscoveryOptions, ServerDiscoverer, ServerLocation } from '../../core/monitor/discoverer';
@@ -22,13 +22,13 @@ import { DiscoveredContainer, type DiscoveredServer } from './discovered-contain
 import { DiscoveryProbes } from './discovery-probes';
 import { toDiscoveredTopology } from './grouping/discovered-topology';
 import { groupServers, type ServerGroup } from './grouping/group-servers';
-import { findGroupingDoubt } from './grouping/grouping-doubts';
+import { findGroupingUncertainty } from './grouping/grouping-doubts';
 import { isSoleConfiguredServer } from './grouping/same-server';
 import {
   type ContainerObservation,
-  kindOfAnswer,
   networkNamespaceOf,
   serverIdsIn,
+  serverKindOfReply,
 } from './grouping/server-observation';
 import { SavedLogins } from './saved-logins';
 import { assignTopologyIdsAndNames } from './topology-identity';
@@ -85,11 +85,11 @@ export class ServerDiscovery implements ServerDiscoverer {
     );
   }
 
-  updateContainers(rows: readonly ContainerRow[], mayProbe: boolean): void {
-    const { ignore } = this.#options.settings();
+  updateContainers(rows: readonly ContainerSummary[], mayProbe: boolean): void {
+    const { ignorePatterns: ignore } = this.#options.settings();
     const candidateRows = new Map(
       rows
-        .filter((row) => !row.labels && mayRunServer(row) && !isContainerIgnored(row.facts.name, ignore))
+        .filter((row) => !row.nodeLabels && mayRunServer(row) && !isContainerIgnored(row.facts.name, ignore))
         .filter((row) => !isDuplicateDuringReplacement(row, rows))
         .map((row) => [row.facts.id, row]),
     );
@@ -99,7 +99,7 @@ export class ServerDiscovery implements ServerDiscoverer {
       if (this.enabled && !rows.some(({ facts }) => facts.id === id)) void this.#forgetLogins(container);
     }
     // Podman does not list whose network a container shares, so that is known only once it has been inspected.
-    const networkOwnerIdOf = ({ networkContainerId, facts }: ContainerRow) =>
+    const networkOwnerIdOf = ({ networkContainerId, facts }: ContainerSummary) =>
       networkContainerId ?? this.#containers.get(facts.id)?.startup?.networkContainerId;
     const networkOwnerIds = new Set(rows.map(networkOwnerIdOf));
     for (const [id, listedRow] of candidateRows) {
@@ -122,21 +122,24 @@ export class ServerDiscovery implements ServerDiscoverer {
   }
 
   topologies(
-    rows: readonly ContainerRow[],
+    rows: readonly ContainerSummary[],
     createdTopologies: readonly TopologySnapshot[],
     previous: ReadonlyMap<string, TopologySnapshot>,
   ): TopologySnapshot[] {
     const engine = this.#engine;
     if (!engine || !this.enabled) return [];
     const serversById = new Map(this.#allServers().map((server) => [server.id, server]));
-    dropMisroutedAnswers([...serversById.values()]);
-    const explicitGroups = [...this.#explicitGroups.values(), ...(this.#options.settings().together ?? [])];
+    dropMisroutedReplies([...serversById.values()]);
+    const explicitGroups = [
+      ...this.#explicitGroups.values(),
+      ...(this.#options.settings().containerGroups ?? []),
+    ];
     const observations = [...serversById.values()].map(({ observation }) => {
-      const { name, id } = observation.row.facts;
+      const { name, id } = observation.container.facts;
       return {
         ...observation,
         explicitGroupKey: explicitGroups
-          .find((list) => list.includes(containerNameBeforeSetAside(name, id) ?? name))
+          .find((list) => list.includes(originalNameOfReplacedContainer(name, id) ?? name))
           ?.join(),
       };
     });
@@ -160,12 +163,16 @@ export class ServerDiscovery implements ServerDiscoverer {
     const topologies = [...assignTopologyIdsAndNames(groups, engine.id)].map(([group, { id, name }]) =>
       toDiscoveredTopology(
         group,
-        { id, name: explicitNameOf(group) ?? name, doubt: findGroupingDoubt(group, groups) },
         {
-          engine: engine.id,
+          id,
+          name: explicitNameOf(group) ?? name,
+          groupingUncertainty: findGroupingUncertainty(group, groups),
+        },
+        {
+          engineId: engine.id,
           hostAddresses,
           previousSnapshot: previous.get(id),
-          answerOf: ({ id }) => serversById.get(id)?.answer,
+          pollResultOf: ({ id }) => serversById.get(id)?.pollResult,
           now: this.#options.now(),
         },
       ),
@@ -195,8 +202,8 @@ export class ServerDiscovery implements ServerDiscoverer {
     );
   }
 
-  onAnswer(node: ServerLocation, answer: NodeAnswer): void {
-    if (this.#serverAt(node)?.storeAnswer(answer)) this.#options.onChange();
+  onPollResult(node: ServerLocation, pollResult: PollResult): void {
+    if (this.#serverAt(node)?.storePollResult(pollResult)) this.#options.onChange();
   }
 
   async loginOf(node: ServerLocation): Promise<Login | undefined> {
@@ -219,7 +226,7 @@ export class ServerDiscovery implements ServerDiscoverer {
     if (server) this.#logins.useWithoutSaving(connectionPoolKey(server.node), login);
   }
 
-  async keepLogin(node: ServerLocation): Promise<void> {
+  async saveLogin(node: ServerLocation): Promise<void> {
     const server = this.#serverAt(node);
     if (server) await this.#logins.save(connectionPoolKey(server.node));
   }
@@ -242,7 +249,7 @@ export class ServerDiscovery implements ServerDiscoverer {
     }
   }
 
-  async #pruneLogins(rows: readonly ContainerRow[]): Promise<void> {
+  async #pruneLogins(rows: readonly ContainerSummary[]): Promise<void> {
     this.#loginsPrunedAt = this.#options.now();
     const ids = new Set(rows.map(({ facts }) => facts.id));
     await this.#logins
@@ -272,13 +279,13 @@ export class ServerDiscovery implements ServerDiscoverer {
  * went to an address that has been reassigned. One of them would be taken for a duplicate of the other and never be
  * queried again, so their answers are dropped.
  */
-function dropMisroutedAnswers(servers: readonly DiscoveredServer[]): void {
+function dropMisroutedReplies(servers: readonly DiscoveredServer[]): void {
   const answeringServers = servers
     .map((server) => ({ server, record: server.observation }))
-    .filter(({ record }) => record.liveAnswer?.server.runId && isSoleConfiguredServer(record));
-  for (const sameRunId of groupBy(answeringServers, ({ record }) => record.liveAnswer?.server.runId))
-    if (new Set(sameRunId.map(({ record }) => networkNamespaceOf(record.row))).size > 1)
-      for (const { server } of sameRunId) server.answer = undefined;
+    .filter(({ record }) => record.currentReply?.server.runId && isSoleConfiguredServer(record));
+  for (const sameRunId of groupBy(answeringServers, ({ record }) => record.currentReply?.server.runId))
+    if (new Set(sameRunId.map(({ record }) => networkNamespaceOf(record.container))).size > 1)
+      for (const { server } of sameRunId) server.pollResult = undefined;
 }
 
 const SERVER_NAME_PATTERN = /redis|valkey|keydb|sentinel/i;
@@ -287,7 +294,7 @@ const SERVER_NAME_PATTERN = /redis|valkey|keydb|sentinel/i;
 const USUAL_SERVER_PORTS: ReadonlySet<number> = new Set([6379, 26_379, 7000, 7001, 7002, 7003, 7004, 7005]);
 
 /** Whether a container's image, command, or port suggests a server. Only its answer confirms it. */
-export function mayRunServer({ facts, command, ports, rawLabels }: ContainerRow): boolean {
+export function mayRunServer({ facts, command, ports, rawLabels }: ContainerSummary): boolean {
   // A temporary helper container of ours, such as a server that reads a backup.
   if (LABEL.held in rawLabels || LABEL.probe in rawLabels) return false;
   return (
@@ -349,33 +356,38 @@ function isAddressOfContainer(
     : row.addresses.some((address) => address.ip === ip);
 }
 
-export const localInterfaceAddressesOf = ({ local }: Engine): string[] =>
+export const localInterfaceAddressesOf = ({ isLocal: local }: Engine): string[] =>
   local ? Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((one) => one.address)) : [];
 
 /** The nodes of the topologies created here: a discovered server may replicate or monitor one of them. */
 function observationsOfCreatedNodes(
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   createdTopologies: readonly TopologySnapshot[],
 ): ContainerObservation[] {
   const nodes = new Map(createdTopologies.flatMap((t) => t.nodes).map((n) => [requireContainer(n).id, n]));
   return rows.flatMap((row): ContainerObservation[] => {
     const node = nodes.get(row.facts.id);
     if (!node) return [];
-    const { answer, port, name, intended } = node;
-    const liveAnswer = answer.kind === 'data' || answer.kind === 'sentinel' ? answer : undefined;
-    const kind = liveAnswer ? kindOfAnswer(liveAnswer) : intended === 'sentinel' ? 'sentinel' : 'data';
-    const ids = liveAnswer ? serverIdsIn(liveAnswer) : [];
+    const { pollResult, port, name, intendedRole: intended } = node;
+    const currentReply =
+      pollResult.kind === 'data' || pollResult.kind === 'sentinel' ? pollResult : undefined;
+    const kind = currentReply
+      ? serverKindOfReply(currentReply)
+      : intended === 'sentinel'
+        ? 'sentinel'
+        : 'data';
+    const ids = currentReply ? serverIdsIn(currentReply) : [];
     const id = row.facts.name;
     return [
       {
-        row,
+        container: row,
         port,
         id,
         name,
         kind,
-        aliases: [name],
+        networkAliases: [name],
         isCreatedByUs: true,
-        liveAnswer,
+        currentReply,
         ids,
         lastTopologyId: undefined,
       },
@@ -386,19 +398,38 @@ function observationsOfCreatedNodes(
 /**
  * Gives a container that shares a network the addresses and ports that the engine lists only for the network's owner.
  */
-export function withNetworkOfOwner(row: ContainerRow, networkOwner: ContainerRow | undefined): ContainerRow {
+export function withNetworkOfOwner(
+  row: ContainerSummary,
+  networkOwner: ContainerSummary | undefined,
+): ContainerSummary {
   if (!networkOwner) return row;
-  const { name, id, ip, networkName, networkId, gateways = [], publishedOn } = networkOwner.facts;
-  const { addresses, networks, hostNetwork } = networkOwner;
+  const {
+    name,
+    id,
+    ip,
+    networkName,
+    networkId,
+    gateways = [],
+    publishedHostIp: publishedOn,
+  } = networkOwner.facts;
+  const { addresses, networks, usesHostNetwork: hostNetwork } = networkOwner;
   const isUp = isContainerRunningOrPaused(row);
-  const sharedNetwork = hostNetwork ? undefined : { holder: name, ip };
+  const sharedNetwork = hostNetwork ? undefined : { holderName: name, ip };
   return {
     ...row,
-    facts: { ...row.facts, ip, networkName, networkId, gateways, publishedOn, sharedNetwork },
+    facts: {
+      ...row.facts,
+      ip,
+      networkName,
+      networkId,
+      gateways,
+      publishedHostIp: publishedOn,
+      sharedNetwork,
+    },
     addresses,
     networks,
     ports: isUp ? networkOwner.ports : [],
-    hostNetwork,
+    usesHostNetwork: hostNetwork,
     networkContainerId: id,
   };
 }

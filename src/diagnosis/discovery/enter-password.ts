@@ -6,15 +6,15 @@ import { text } from '../../core/model/text';
 import { hasContainer, requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findPasswordRefusingSentinels } from '../../topologies/failover/find-sentinels';
+import type { OperationScope, TopologyOperationScope } from '../../topologies/nodes/operation-scope';
 import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
-import type { Task, Work } from '../../topologies/nodes/task';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.
  * @throws Failure naming the first server that rejects it
  */
 export async function tryAndSaveLogin(
-  { monitor, operation }: Work<EngineMonitor>,
+  { monitor, operation }: OperationScope<EngineMonitor>,
   nodeIds: readonly string[],
   login: Login,
 ): Promise<void> {
@@ -28,22 +28,22 @@ export async function tryAndSaveLogin(
     const { name } = node;
     const isSameServer = (n: NodeSnapshot) =>
       n.container?.id === requireContainer(node).id && n.port === node.port;
-    operation.step(text('Trying the password on {0}', name));
+    operation.reportStep(text('Trying the password on {0}', name));
     monitor.discovery.tryLogin(node, login);
     monitor.resetConnection(node);
     // Once a server reveals what it belongs to, it may have moved to another topology.
     const topology = monitor.store.topologies.find((t) => t.nodes.some(isSameServer));
     const refreshedTopology = topology && (await monitor.queryNodes(topology.id));
-    const answer = refreshedTopology?.nodes.find(isSameServer)?.answer;
-    if (answer?.kind === 'unreachable' && answer.reason === 'auth') {
+    const pollResult = refreshedTopology?.nodes.find(isSameServer)?.pollResult;
+    if (pollResult?.kind === 'unreachable' && pollResult.reason === 'auth') {
       monitor.discovery.discardLogin(node);
       monitor.resetConnection(node);
       throw new Failure(text('{0} rejected this password', name), {
-        why: answer.cause,
+        why: pollResult.cause,
         remedies: ['enterPassword'],
       });
     }
-    await monitor.discovery.keepLogin(node);
+    await monitor.discovery.saveLogin(node);
   }
 }
 
@@ -54,7 +54,7 @@ export async function tryAndSaveLogin(
  * @throws Failure if all reject it
  */
 export async function logInToTopology(
-  { monitor, topology, operation }: Task<EngineMonitor>,
+  { monitor, topology, operation }: TopologyOperationScope<EngineMonitor>,
   login: Login,
 ): Promise<TopologySnapshot> {
   const serverKeyOf = ({ container, port }: NodeSnapshot): string => `${container?.id}:${port}`;
@@ -80,7 +80,7 @@ export async function logInToTopology(
       if (!(error instanceof Failure && error.remedies.includes('enterPassword'))) throw error;
       rejections.push(error);
     });
-    await monitor.relist();
+    await monitor.relistTopologies();
     const regroupedTopology = monitor.store.topologies.find(({ nodes }) =>
       nodes.map(serverKeyOf).includes(serverKeyOf(anchorNode)),
     );

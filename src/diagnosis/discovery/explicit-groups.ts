@@ -8,7 +8,9 @@ import { unknownTopologyFailure } from '../../topologies/find-topologies';
 
 /** The containers that stand for a discovered topology. Its sentinels may also monitor others. */
 export function identifyingContainersOf({ nodes }: TopologySnapshot): string[] {
-  const dataNodes = nodes.filter(({ intended, container }) => container && intended !== 'sentinel');
+  const dataNodes = nodes.filter(
+    ({ intendedRole: intended, container }) => container && intended !== 'sentinel',
+  );
   return [
     ...new Set((dataNodes.length > 0 ? dataNodes : nodes).flatMap(({ container }) => container?.name ?? [])),
   ];
@@ -21,7 +23,7 @@ export function identifyingContainersOf({ nodes }: TopologySnapshot): string[] {
  * @throws Failure if one of them does not exist, or was created here
  */
 export async function groupAsOneTopology(
-  { sessions, monitor }: Application,
+  { engineSessions: sessions, monitor }: Application,
   commaSeparatedNames: string,
 ): Promise<void> {
   await relistAllEngines(sessions);

@@ -1,7 +1,7 @@
 import { Failure } from '../../core/model/failure';
 import type { NodeConnection } from '../../core/redis/connection';
-import { dialServer, NoRoute, type ServerTarget } from '../../core/redis/dial';
-import { ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
+import { dialServer, NoRouteError, type ServerTarget } from '../../core/redis/dial';
+import { ConnectionLostError, NoReplyError, ServerError } from '../../core/redis/reply';
 import { isTlsTrustError, startTls } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 
@@ -34,9 +34,9 @@ export async function probeServer(connection: NodeConnection, timeoutMs: number)
   } catch (error) {
     if (error instanceof Failure || isTlsTrustError(error)) return 'sealed';
     if (error instanceof ServerError) return isRedisError(error) ? 'server' : 'other';
-    if (error instanceof NoRoute) return VERDICT_BY_OUTCOME[error.how];
-    if (error instanceof ConnectionLost) return 'hungUp';
-    return error instanceof NoReply ? 'silent' : 'other';
+    if (error instanceof NoRouteError) return VERDICT_BY_OUTCOME[error.failureKind];
+    if (error instanceof ConnectionLostError) return 'hungUp';
+    return error instanceof NoReplyError ? 'silent' : 'other';
   }
 }
 
@@ -44,11 +44,11 @@ export async function probeServer(connection: NodeConnection, timeoutMs: number)
  * Whether the other side answers a TLS greeting within 1.5 s, over the first route that leads there. Nothing else is
  * sent: no authority is trusted, so the handshake ends after the greeting. Never throws.
  */
-export async function answersTlsHandshake(target: ServerTarget): Promise<boolean> {
+export async function respondsToTlsHandshake(target: ServerTarget): Promise<boolean> {
   try {
     // A server without TLS takes the greeting for the start of a command and waits silently for the rest.
     (
-      await startTls(await dialServer(target), { authority: PLACEHOLDER_AUTHORITY }, timeLimits.poll)
+      await startTls(await dialServer(target), { caCertificate: PLACEHOLDER_AUTHORITY }, timeLimits.poll)
     ).destroy();
     return true;
   } catch (error) {

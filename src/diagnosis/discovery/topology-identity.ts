@@ -50,22 +50,25 @@ function formerTopologyIds({ members }: ServerGroup): string[] {
 /** A replica that the sentinels of another topology claim too changes sides every few seconds. */
 function withoutContestedReplicas(group: ServerGroup, groups: readonly ServerGroup[]): ServerGroup {
   const viewsOf = ({ members }: ServerGroup) =>
-    members.flatMap(({ liveAnswer }) => (liveAnswer?.kind === 'sentinel' ? liveAnswer.views : []));
+    members.flatMap(({ currentReply }) =>
+      currentReply?.kind === 'sentinel' ? currentReply.masterViews : [],
+    );
   const groupMasterRunIds = new Set(viewsOf(group).map(({ masterRunId }) => masterRunId));
   const contestedRunIds = groups
     .flatMap(viewsOf)
     .filter(({ masterRunId }) => !groupMasterRunIds.has(masterRunId))
     .flatMap(({ replicas }) => replicas.map(({ runId }) => runId));
   const members = group.members.filter(
-    ({ liveAnswer }) => liveAnswer?.kind !== 'data' || !contestedRunIds.includes(liveAnswer.server.runId),
+    ({ currentReply }) =>
+      currentReply?.kind !== 'data' || !contestedRunIds.includes(currentReply.server.runId),
   );
   return groupMasterRunIds.size > 0 && members.length > 0 ? { ...group, members } : group;
 }
 
-function deriveId({ members, missing }: ServerGroup, engineId: string): string {
-  const nodeIds = members.flatMap(({ liveAnswer }) =>
-    liveAnswer?.kind === 'data' && liveAnswer.cluster
-      ? liveAnswer.cluster.peers.flatMap((p) => (p.flags.includes('handshake') ? [] : p.id))
+function deriveId({ members, missingPeers: missing }: ServerGroup, engineId: string): string {
+  const nodeIds = members.flatMap(({ currentReply }) =>
+    currentReply?.kind === 'data' && currentReply.cluster
+      ? currentReply.cluster.peers.flatMap((p) => (p.flags.includes('handshake') ? [] : p.id))
       : [],
   );
   const [firstServerId] = identifyingMembers(members)
@@ -86,9 +89,9 @@ function identifyingMembers(members: readonly ContainerObservation[]): readonly 
 /** The Compose project's name, or else the common prefix of the container names. */
 function baseNameOf({ members }: ServerGroup): string {
   const servers = identifyingMembers(members);
-  const project = onlyItem([...new Set(servers.map((s) => composeProjectOf(s.row)))]);
+  const project = onlyItem([...new Set(servers.map((s) => composeProjectOf(s.container)))]);
   if (project) return project;
-  const names = [...new Set(servers.map((s) => s.row.facts.name))].sort();
+  const names = [...new Set(servers.map((s) => s.container.facts.name))].sort();
   const [first = '', ...others] = names;
   if (others.length === 0) return first;
   return commonNamePrefix(names) || firstByName(servers)?.name || first;
@@ -98,7 +101,9 @@ function baseNameOf({ members }: ServerGroup): string {
 function distinguishingSuffixOf({ members }: ServerGroup): string {
   const servers = identifyingMembers(members);
   return (
-    onlyItem([...new Set(servers.map((s) => composeServiceOf(s.row)))]) || firstByName(servers)?.name || ''
+    onlyItem([...new Set(servers.map((s) => composeServiceOf(s.container)))]) ||
+    firstByName(servers)?.name ||
+    ''
   );
 }
 

@@ -7,31 +7,32 @@ import type { ObservedSettings } from '../../core/model/observed/evidence/settin
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 
 /** How the user reaches a node from a shell, as we do. @throws Failure */
 export async function readRedisCliEvidence(
   node: NodeSnapshot,
   settings: ObservedSettings | undefined,
-  { engine, targetTo, hasOurCertificates }: EvidenceRound,
+  { engine, targetTo, hasOurCertificates }: EvidenceGatheringContext,
 ): Promise<CliAccessEvidence> {
   const target = targetTo(node.id);
-  const login = await target?.login?.();
+  const login = await target?.readLogin?.();
   const loginFacts = { user: login?.user, needsPassword: login !== undefined };
   if (!engine) {
     const { passwordInPod, redisCliOptions: options = [] } = target ?? {};
     const podLoginFacts = passwordInPod ? { needsPassword: false, passwordInPod } : {};
-    return { ...loginFacts, ...podLoginFacts, docker: undefined, options };
+    return { ...loginFacts, ...podLoginFacts, docker: undefined, redisCliOptions: options };
   }
   const container = requireContainer(node);
-  let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
-  if (hasOurCertificates) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, own: undefined };
+  let tls: Pick<TlsFilePaths, 'caCertificate' | 'clientCertificate'> | undefined;
+  if (hasOurCertificates)
+    tls = { caCertificate: `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, clientCertificate: undefined };
   else if (node.tls) tls = (await readServerStartup(engine, container.id)).tls?.files;
   return {
     ...loginFacts,
     docker: dockerCommand(engine, container.machine),
     engineOptions: engineCliArgs(engine),
-    options: [
+    redisCliOptions: [
       ...hostCliArgs(settings?.bind),
       '-p',
       String(node.port),
@@ -53,7 +54,7 @@ function dockerCommand(engine: Engine, machine: string | undefined): string[] {
   const machineEngine =
     machine === undefined
       ? engine
-      : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
+      : engine.memberEngines[engine.machineFacts.findIndex(({ name }) => name === machine)];
   const { source, host, name, tls } = (machineEngine ?? engine).endpoint;
   if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
   // `docker -H` would lack the TLS certificates, which are stored with the Docker context.

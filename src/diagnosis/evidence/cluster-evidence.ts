@@ -5,8 +5,8 @@ import { claimedSlotsOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import type {
   ClusterEvidence,
-  MisannouncedEvidence,
-  StrandedKeys,
+  KeysOutsideOwnSlots,
+  WrongAnnouncedAddress,
 } from '../../core/model/observed/evidence/cluster';
 import type { ConfigEvidence } from '../../core/model/observed/evidence/data-node';
 import { openSlots } from '../../core/model/slots/slot-owners';
@@ -21,7 +21,7 @@ import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { areDeployedTogether } from '../discovery/grouping/container-proximity';
 import { commandCreatesOnlyMasters } from '../repair-plans/create-cluster';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 
 /**
  * Counts a cluster node's keys in unowned or open slots, and tries its addresses.
@@ -31,13 +31,13 @@ export async function readClusterEvidence(
   node: NodeSnapshot,
   connection: NodeConnection,
   config: ConfigEvidence | undefined,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
 ): Promise<ClusterEvidence> {
-  const announcesOtherAddress = Object.keys(config?.announced ?? {}).length > 0;
+  const announcesOtherAddress = Object.keys(config?.announceSettings ?? {}).length > 0;
   return {
-    strayKeys: await countKeysInUnownedOrOpenSlots(node, connection, round),
-    addressReachable: round.engine && (await isReachableFromThisMachine(node, round.engine)),
-    misannounced: announcesOtherAddress ? await probeAnnouncedAddress(node, round) : undefined,
+    keysInUnassignedOrOpenSlots: await countKeysInUnownedOrOpenSlots(node, connection, round),
+    isContainerAddressReachable: round.engine && (await isReachableFromThisMachine(node, round.engine)),
+    wrongAnnouncedAddress: announcesOtherAddress ? await probeAnnouncedAddress(node, round) : undefined,
   };
 }
 
@@ -49,8 +49,8 @@ const MAX_SLOTS_WITHOUT_PROBING = 100;
 async function countKeysInUnownedOrOpenSlots(
   node: NodeSnapshot,
   connection: NodeConnection,
-  { doubtfulSlots, topology }: EvidenceRound,
-): Promise<ClusterEvidence['strayKeys']> {
+  { slotsNeedingKeyCounts: doubtfulSlots, topology }: EvidenceGatheringContext,
+): Promise<ClusterEvidence['keysInUnassignedOrOpenSlots']> {
   if (sourceHasAbility(topology, 'probe') || doubtfulSlots.length <= MAX_SLOTS_WITHOUT_PROBING)
     return querySlotKeyCounts(connection, doubtfulSlots);
   return keyCountOf(node) === 0 ? [] : undefined;
@@ -61,7 +61,7 @@ async function countKeysInUnownedOrOpenSlots(
  * As what a node says about its own address may be outdated, its container's address will do, too.
  */
 async function isReachableFromThisMachine(node: NodeSnapshot, engine: Engine): Promise<boolean | undefined> {
-  if (!engine.local) return false;
+  if (!engine.isLocal) return false;
   let reachable: boolean | undefined;
   for (const address of [{ ip: hostOf(node), port: node.port }, myselfEntryOf(node)]) {
     if (!address?.ip || reachable) continue;
@@ -82,12 +82,12 @@ async function isReachableFromThisMachine(node: NodeSnapshot, engine: Engine): P
  */
 async function probeAnnouncedAddress(
   node: NodeSnapshot,
-  { engine, targetTo, topology }: EvidenceRound,
-): Promise<MisannouncedEvidence | undefined> {
+  { engine, targetTo, topology }: EvidenceGatheringContext,
+): Promise<WrongAnnouncedAddress | undefined> {
   const { id, ip = '', port = 0 } = myselfEntryOf(node) ?? {};
   const target = targetTo(node.id);
   if (!engine || !target || isIP(ip) === 0) return undefined;
-  const { key, name, tls } = target;
+  const { routesKey: key, name, readTlsIdentity: tls } = target;
   const nodeContainer = requireContainer(node);
   const nodeInOtherContainer = topology.nodes.find(
     ({ container }) => container?.state === 'running' && container.id !== nodeContainer.id,
@@ -95,10 +95,15 @@ async function probeAnnouncedAddress(
   const tunnel = () => openExecTunnel(engine, requireContainer(nodeInOtherContainer ?? node).id, port, ip);
   const probeResults: string[] = [];
   for (const route of [
-    { published: { host: ip, port }, openTunnel: undefined },
-    { published: undefined, openTunnel: tunnel },
+    { publishedAddress: { host: ip, port }, openTunnel: undefined },
+    { publishedAddress: undefined, openTunnel: tunnel },
   ]) {
-    using connection = new NodeConnection({ key, name, ...(tls && { tls }), ...route });
+    using connection = new NodeConnection({
+      routesKey: key,
+      name,
+      ...(tls && { readTlsIdentity: tls }),
+      ...route,
+    });
     try {
       const reportedId = await connection.run(['CLUSTER', 'MYID'], timeLimits.reply);
       if (reportedId === id) return undefined;
@@ -108,7 +113,7 @@ async function probeAnnouncedAddress(
       probeResults.push(errorMessage(error));
     }
   }
-  return { ip, port, met: [...new Set(probeResults)].join('; ') };
+  return { ip, port, replyOrError: [...new Set(probeResults)].join('; ') };
 }
 
 /**
@@ -119,10 +124,10 @@ async function probeAnnouncedAddress(
 export async function readStrandedKeys(
   node: NodeSnapshot,
   previous: ClusterEvidence | undefined,
-  { isRoutine, topology, connectionTo }: EvidenceRound,
-): Promise<StrandedKeys | undefined> {
+  { isBackgroundPoll: isRoutine, topology, connectionTo }: EvidenceGatheringContext,
+): Promise<KeysOutsideOwnSlots | undefined> {
   if (!sourceHasAbility(topology, 'probe')) return undefined;
-  const previousKeys = previous?.strandedKeys;
+  const previousKeys = previous?.keysOutsideOwnSlots;
   if (isRoutine && previousKeys?.kind === 'none' && openSlots(topology).length > 0) return previousKeys;
   return queryStrandedKeys(await connectionTo(node.id));
 }
@@ -130,7 +135,7 @@ export async function readStrandedKeys(
 /** Whether a container beside a cluster node without slots creates the cluster without replicas. */
 export function isIntendedAsClusterMaster(
   node: NodeSnapshot,
-  { topology, rows }: EvidenceRound,
+  { topology, containers: rows }: EvidenceGatheringContext,
 ): boolean | undefined {
   if (topology.origin !== 'discovered' || !myselfEntryOf(node) || claimedSlotsOf(node).length > 0)
     return undefined;

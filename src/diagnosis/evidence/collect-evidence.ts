@@ -2,8 +2,8 @@ import { inspectContainer, readCpuUsage } from '../../core/docker/containers/con
 import type { Engine } from '../../core/docker/engine';
 import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { myselfEntryOf } from '../../core/model/cluster-facts';
-import { holdRecordsIn } from '../../core/model/copies/take-down-record';
-import type { StrandedKeys } from '../../core/model/observed/evidence/cluster';
+import { promotionBlocksIn } from '../../core/model/copies/shutdown-record';
+import type { KeysOutsideOwnSlots } from '../../core/model/observed/evidence/cluster';
 import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import { pickObservedSettings } from '../../core/model/observed/evidence/settings';
@@ -21,7 +21,7 @@ import {
 } from './container-evidence';
 import { probeWhetherWritesPaused, readDataNodeEvidence } from './data-node-evidence';
 import { errorCountIncreases } from './error-counts';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 import { findLeftoverContainer } from './leftover-containers';
 import { readContainerLogEvidence, readPodLogEvidence } from './log-evidence';
 import { readDnsLookupEvidence } from './lookup-evidence';
@@ -30,7 +30,7 @@ import { readSentinelEvidence, readSentinelFileEvidence } from './sentinel-evide
 import { needsStartupEvidence, toStartupEvidence } from './startup-evidence';
 import { createFailSafeReader } from './try-read';
 
-const UNKNOWN_STRANDED_KEYS: StrandedKeys = { kind: 'unknown' };
+const UNKNOWN_STRANDED_KEYS: KeysOutsideOwnSlots = { kind: 'unknown' };
 
 /**
  * Gathers the evidence that findings need about one node. Whatever is not available is omitted, and the cause is
@@ -39,7 +39,7 @@ const UNKNOWN_STRANDED_KEYS: StrandedKeys = { kind: 'unknown' };
 export async function gatherNodeEvidence(
   node: NodeSnapshot,
   previous: NodeEvidence | undefined,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
 ): Promise<NodeEvidence> {
   const tryRead = createFailSafeReader(node, round);
   const { engine, topology } = round;
@@ -51,10 +51,10 @@ export async function gatherNodeEvidence(
   const [inspectedContainer, sentinelResult, dataNodeEvidence, writesPaused, strandedKeys] =
     await Promise.all([
       engine && tryRead('container', () => inspectContainer(engine, requireContainer(node).id)),
-      node.answer.kind === 'sentinel'
+      node.pollResult.kind === 'sentinel'
         ? tryRead('server', () => readSentinelEvidence(node, round))
         : undefined,
-      node.answer.kind === 'data'
+      node.pollResult.kind === 'data'
         ? tryRead('server', () => readDataNodeEvidence(node, previous, round))
         : undefined,
       isMaster ? tryRead('pause', () => probeWhetherWritesPaused(node, round)) : undefined,
@@ -68,10 +68,10 @@ export async function gatherNodeEvidence(
   const queriedEvidence: Omit<NodeEvidence, 'at'> = {
     ...sentinelResult?.evidence,
     ...dataNodeEvidence,
-    newErrors: errorCountIncreases(serverEvidence.errors, previous?.errors),
+    newErrorCounts: errorCountIncreases(serverEvidence.errorCounts, previous?.errorCounts),
     writesPaused,
-    strandedKeys,
-    client: await tryRead('client', () => readRedisCliEvidence(node, serverEvidence.settings, round)),
+    keysOutsideOwnSlots: strandedKeys,
+    cliAccess: await tryRead('client', () => readRedisCliEvidence(node, serverEvidence.settings, round)),
   };
   if (!engine) {
     const evidence: NodeEvidence = { at: round.now(), ...queriedEvidence };
@@ -87,7 +87,7 @@ export async function gatherNodeEvidence(
   // A server that does not respond may have modules, too.
   const mayHaveModules = dataNodeEvidence
     ? Boolean(dataNodeEvidence.loadedModules?.length)
-    : node.answer.kind !== 'sentinel';
+    : node.pollResult.kind !== 'sentinel';
   const baseEvidence: NodeEvidence = {
     at: round.now(),
     ...queriedEvidence,
@@ -95,23 +95,23 @@ export async function gatherNodeEvidence(
       serverEvidence.settings ?? (startup?.isServer ? pickObservedSettings(startup.directives) : undefined),
     ...toStartupEvidence(node, startup),
     container: inspectedContainer && toContainerEvidence(inspectedContainer, round, node.port),
-    sharesContainerWith: otherNodesInContainer(node, round.allNodes).map(({ name }) => name),
-    ...(node.intended === 'sentinel' &&
+    sharesContainerWith: otherNodesInContainer(node, round.nodesOfAllTopologies).map(({ name }) => name),
+    ...(node.intendedRole === 'sentinel' &&
       configPath !== undefined &&
       (await tryRead('file', () => readSentinelFileEvidence(engine, node, configPath)))),
-    modules:
+    duplicateModules:
       inspectedContainer && mayHaveModules
         ? await tryRead('modules', () =>
-            readModulesEvidence(engine, inspectedContainer, node.answer.kind === 'data'),
+            readModulesEvidence(engine, inspectedContainer, node.pollResult.kind === 'data'),
           )
         : undefined,
-    searchMisses:
+    portsUnreachableBySearch:
       dataNodeEvidence &&
       (await tryRead('search', () => findUnreachableSearchPorts(engine, node, dataNodeEvidence))),
     certificate: round.hasOurCertificates
       ? await tryRead('certificate', () => readCertificateEvidence(engine, requireContainer(node).id))
       : undefined,
-    coreShare: isRunningButTimingOut(node)
+    cpuCoresUsed: isRunningButTimingOut(node)
       ? await tryRead('processor', () => measureCpuUsage(engine, node, round))
       : undefined,
   };
@@ -123,24 +123,26 @@ export async function gatherNodeEvidence(
   ).map((other) => tryRead(`files of ${other.name}`, () => readOtherServerDataFiles(engine, other, round)));
   const evidence: NodeEvidence = {
     ...baseEvidence,
-    otherServers: (await Promise.all(otherServerReads)).flatMap((other) => other ?? []),
+    serversSharingDataFiles: (await Promise.all(otherServerReads)).flatMap((other) => other ?? []),
     unreadConfig:
       inspectedContainer &&
       (await tryRead('mounts', () =>
         findUnreadConfigFile(engine, inspectedContainer, configPath, startup, baseEvidence),
       )),
     isMeantAsMaster: isIntendedAsClusterMaster(node, round),
-    left: findLeftoverContainer(node, baseEvidence, round.rows),
-    hold: holdRecordsIn(round.records).find((hold) => hold.node === node.id),
-    isPausedByUs: round.pauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
+    leftoverContainer: findLeftoverContainer(node, baseEvidence, round.containers),
+    promotionBlock: promotionBlocksIn(round.shutdownRecords).find(
+      (promotionBlock) => promotionBlock.node === node.id,
+    ),
+    isPausedByUs: round.sentinelPauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
     foreignSentinels:
-      node.answer.kind === 'sentinel' ? findForeignSentinels(node, nodesOfOtherTopologies(round)) : [],
-    lookup:
+      node.pollResult.kind === 'sentinel' ? findForeignSentinels(node, nodesOfOtherTopologies(round)) : [],
+    dnsLookup:
       inspectedContainer &&
       (await tryRead('lookup', () =>
         readDnsLookupEvidence(
           { engine, node: { ...node, evidence: baseEvidence }, inspected: inspectedContainer, topology },
-          previous?.lookup,
+          previous?.dnsLookup,
         ),
       )),
   };
@@ -151,7 +153,10 @@ export async function gatherNodeEvidence(
 }
 
 /** A sentinel that monitors several masters is a node of several topologies. */
-const nodesOfOtherTopologies = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
+const nodesOfOtherTopologies = ({
+  nodesOfAllTopologies: allNodes,
+  topology,
+}: EvidenceGatheringContext): NodeSnapshot[] =>
   allNodes.filter(
     ({ container, port }) =>
       !topology.nodes.some(
@@ -160,7 +165,11 @@ const nodesOfOtherTopologies = ({ allNodes, topology }: EvidenceRound): NodeSnap
   );
 
 /** Measuring takes two seconds, so it is left out if name lookups explain the silence. */
-async function measureCpuUsage(engine: Engine, node: NodeSnapshot, { connectionTo }: EvidenceRound) {
+async function measureCpuUsage(
+  engine: Engine,
+  node: NodeSnapshot,
+  { connectionTo }: EvidenceGatheringContext,
+) {
   const { sentinelStallDetector } = await connectionTo(node.id);
   return sentinelStallDetector.isStalling ? undefined : readCpuUsage(engine, requireContainer(node).id);
 }

@@ -10,11 +10,14 @@ import { searchVersionNeedsRelay } from '../../core/model/config/loopback-relay'
 import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import type { ContainerEvidence, NetworkEvidence } from '../../core/model/observed/evidence/container';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
-import type { CertificateEvidence, ModulesEvidence } from '../../core/model/observed/evidence/engine';
+import type {
+  CertificateEvidence,
+  DuplicateModulesEvidence,
+} from '../../core/model/observed/evidence/engine';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { NODE_CERTIFICATE_PATH } from '../../topologies/server-config/tls';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 import { type InspectedContainer, inspectedMountsOf } from './mounts';
 
 const LOG_TAIL_LINES = 60;
@@ -22,7 +25,7 @@ const LOG_TAIL_LINES = 60;
 /** @param port the port of the container's server */
 export function toContainerEvidence(
   inspected: InspectedContainer,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
   port: number,
 ): ContainerEvidence {
   const { HostConfig, State, NetworkSettings } = inspected;
@@ -33,7 +36,7 @@ export function toContainerEvidence(
     restartPolicy: HostConfig.RestartPolicy?.Name || 'no',
     restartCount: inspected.RestartCount ?? 0,
     exitCode: State.Running && !State.Restarting ? undefined : State.ExitCode,
-    deletedOnceStopped: HostConfig.AutoRemove === true,
+    isAutoRemoved: HostConfig.AutoRemove === true,
     oomKilled: State.OOMKilled === true,
     memoryLimit: HostConfig.Memory ?? 0,
     networks: Object.entries(NetworkSettings.Networks ?? {}).map(
@@ -41,33 +44,33 @@ export function toContainerEvidence(
         name,
         address: network?.IPAddress ?? '',
         ipv6: network?.GlobalIPv6Address || undefined,
-        isFixed: Boolean((network?.IPAMConfig as { IPv4Address?: string } | null | undefined)?.IPv4Address),
+        isStatic: Boolean((network?.IPAMConfig as { IPv4Address?: string } | null | undefined)?.IPv4Address),
       }),
     ),
-    networkOwner: /^container:(.+)/.exec(HostConfig.NetworkMode ?? '')?.[1],
-    names: [
+    networkContainerId: /^container:(.+)/.exec(HostConfig.NetworkMode ?? '')?.[1],
+    hostNames: [
       inspected.Config.Hostname,
       ...Object.values(NetworkSettings.Networks ?? {}).flatMap((network): string[] => network?.Aliases ?? []),
     ],
     mounts: inspectedMountsOf(inspected),
     ports: Object.entries(NetworkSettings.Ports ?? {}).flatMap(([inside, bindings]) =>
       (bindings ?? []).map(({ HostIp, HostPort }) => ({
-        inside: Number.parseInt(inside, 10),
-        outside: Number(HostPort),
-        on: HostIp,
+        containerPort: Number.parseInt(inside, 10),
+        hostPort: Number(HostPort),
+        hostIp: HostIp,
         ...(!requestedBindings[inside]?.some((binding) => binding.HostPort === HostPort) && {
           isRandom: true as const,
         }),
       })),
     ),
-    portTaken: findPortConflict(inspected, round, port),
+    portConflict: findPortConflict(inspected, round, port),
   };
 }
 
 /** A port that this container needs but another one has published. A running container has all of its ports. */
 function findPortConflict(
   { Id, State, HostConfig }: InspectedContainer,
-  { rows, allNodes }: EvidenceRound,
+  { containers: rows, nodesOfAllTopologies: allNodes }: EvidenceGatheringContext,
   port: number,
 ) {
   if (State.Running) return undefined;
@@ -77,7 +80,7 @@ function findPortConflict(
   // The engine lists no ports for servers on the host's network.
   const containers = [
     ...rows.map(({ facts }) => facts),
-    ...allNodes.flatMap(({ container, answer }) => ('server' in answer && container) || []),
+    ...allNodes.flatMap(({ container, pollResult }) => ('server' in pollResult && container) || []),
   ];
   const conflictingContainer = containers.find(
     ({ id, publishedPort }) => id !== Id && neededPorts.some((one) => one === publishedPort),
@@ -103,8 +106,8 @@ export async function readCertificateEvidence(
   if (!nodePem || !authorityPem) return undefined;
   const certificate = new X509Certificate(nodePem);
   return {
-    until: Date.parse(certificate.validTo),
-    authorityUntil: Date.parse(new X509Certificate(authorityPem).validTo),
+    expiresAt: Date.parse(certificate.validTo),
+    caExpiresAt: Date.parse(new X509Certificate(authorityPem).validTo),
     addresses: [...(certificate.subjectAltName ?? '').matchAll(/IP Address:([^,]+)/g)].map(
       ([, address = '']) => address,
     ),
@@ -121,15 +124,15 @@ export async function readModulesEvidence(
   engine: Engine,
   container: InspectedContainer,
   isResponding: boolean,
-): Promise<ModulesEvidence | undefined> {
+): Promise<DuplicateModulesEvidence | undefined> {
   const modules = await readBundledModules(engine, container);
   const file = modules && (await readRegularFile(engine, container.Id, modules.configFile));
-  const lines = file ? bundledModuleLines(file.content.toString('utf8'), modules.from) : [];
+  const lines = file ? bundledModuleLines(file.content.toString('utf8'), modules.modulePaths) : [];
   if (!modules || lines.length === 0) return undefined;
   return {
     ...modules,
     lines,
-    ended: isResponding
+    exitMessage: isResponding
       ? undefined
       : findModuleLoadError(await readLogTail(engine, container.Id, LOG_TAIL_LINES)),
   };
@@ -148,12 +151,12 @@ function findModuleLoadError(log: string): string | undefined {
  */
 export async function findUnreachableSearchPorts(
   engine: Engine,
-  { answer, container, port }: NodeSnapshot,
+  { pollResult, container, port }: NodeSnapshot,
   { searchVersion = 0, settings }: DataNodeEvidence & ServerEvidence,
 ): Promise<number[] | undefined> {
   if (!searchVersionNeedsRelay(searchVersion) || settings?.['cluster-preferred-endpoint-type'] !== 'hostname')
     return undefined;
-  const peers = (answer.kind === 'data' && answer.cluster?.peers) || [];
+  const peers = (pollResult.kind === 'data' && pollResult.cluster?.peers) || [];
   const dialedPeers = peers.filter(
     ({ hostname, slots }) => hostname === ANNOUNCED_LOOPBACK && slots.length > 0,
   );

@@ -13,7 +13,7 @@ import { sourceHasAbility } from '../../core/model/sources';
 import { areWritesPaused, queryDisabledFailoverCommands } from '../../core/redis/queries/query-access';
 import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
 import { readClusterEvidence } from './cluster-evidence';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 
 /** The period over which counters are compared. */
 const COUNTER_WINDOW_DURATION_MS = 60_000;
@@ -22,7 +22,7 @@ const COUNTER_WINDOW_DURATION_MS = 60_000;
 export async function readDataNodeEvidence(
   node: NodeSnapshot,
   previous: DataNodeEvidence | undefined,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
 ): Promise<ServerEvidence & DataNodeEvidence & ClusterEvidence> {
   const connection = await round.connectionTo(node.id);
   const [dataEvidence, missingCommands] = await Promise.all([
@@ -30,15 +30,15 @@ export async function readDataNodeEvidence(
     queryDisabledFailoverCommands(connection),
   ]);
   const { config, counters } = dataEvidence;
-  const isCluster = node.answer.kind === 'data' && node.answer.cluster !== undefined;
+  const isCluster = node.pollResult.kind === 'data' && node.pollResult.cluster !== undefined;
   return {
     ...dataEvidence,
     missingCommands,
     // Counters from before the buffer limit changed say nothing about the new limit.
-    earlier: hasSameBufferLimit(config, previous?.config)
+    earlierCounters: hasSameBufferLimit(config, previous?.config)
       ? pickBaselineCounters(counters, previous)
       : undefined,
-    engineIsAway: round.engine && !round.engine.local,
+    isEngineRemote: round.engine && !round.engine.isLocal,
     ...(isCluster && (await readClusterEvidence(node, connection, config, round))),
   };
 }
@@ -51,7 +51,7 @@ function pickBaselineCounters(
   current: ReplicationCounters,
   previous: DataNodeEvidence | undefined,
 ): ReplicationCounters | undefined {
-  const { counters, earlier } = previous ?? {};
+  const { counters, earlierCounters: earlier } = previous ?? {};
   const isBaselineValid =
     earlier &&
     current.at - earlier.at < COUNTER_WINDOW_DURATION_MS &&
@@ -70,7 +70,7 @@ const hasSameBufferLimit = (
 /** Whether a master has paused writes; undefined if it has no slot to ask about. */
 export async function probeWhetherWritesPaused(
   node: NodeSnapshot,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
 ): Promise<DataNodeEvidence['writesPaused']> {
   if (!sourceHasAbility(round.topology, 'probe')) return 'unknown';
   const target = round.targetTo(node.id);

@@ -2,12 +2,12 @@
 // the bundler from splitting it into many small files.
 
 export * from '../../core/activity/activity-rules';
-export { AddressSurvey } from '../addresses/address-survey';
+export { AddressTopologyPoller } from '../addresses/address-survey';
 export { clientAccessFromProbe, probeEndpointsAsClient } from '../client-access/probe-as-client';
 export { unownedOrOpenSlots } from '../cluster-views';
 export { openSlotsRule } from '../findings/cluster/open-slots';
 export { ALL_RULES, evaluateRules, evaluateRulesWithoutDelay } from '../findings/evaluate-rules';
-export { describeCheckGaps, findCheckGaps } from '../findings/inputs';
+export { describeUncheckedInputs, findUncheckedInputs } from '../findings/inputs';
 export { evaluateFailoverConditions } from '../findings/outlook/failover-conditions';
 export { withRepairAsCommands } from '../findings/repairs/repair-commands';
 export { requiredSamplingDurationMs } from '../findings/sampling-duration';

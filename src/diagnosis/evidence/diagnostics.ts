@@ -2,8 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
-import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { hasSlowNodes, isNodeSlow } from '../../core/model/answers/slow-nodes';
+import { readSentinelPauses, readShutdownRecords } from '../../core/docker/records/shutdown-records';
 import { debugOnError, throwIfCancelled } from '../../core/model/failure';
 import { isNotResponding } from '../../core/model/health/node-health';
 import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown-state';
@@ -11,6 +10,7 @@ import type { Log } from '../../core/model/log';
 import { hidesFindings } from '../../core/model/manual-mode';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
+import { hasSlowNodes, isNodeSlow } from '../../core/model/poll-results/slow-nodes';
 import type { FailoverCondition, TopologyExamination } from '../../core/model/rules/examination';
 import type { Finding, FindingRule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -78,12 +78,12 @@ interface TopologyDiagnosisState {
   operationsAtGathering?: TopologySnapshot['runningOperations'];
   fingerprint: string;
   pendingGathering: Promise<void> | undefined;
-  since: FirstSeenByFindingId;
+  firstSeenByFindingId: FirstSeenByFindingId;
   evaluatedSnapshot: TopologySnapshot | undefined;
   evaluatedAt: number;
   findings: readonly Finding[];
-  notChecked?: Text | undefined;
-  conditions?: readonly FailoverCondition[];
+  uncheckedNote?: Text | undefined;
+  failoverConditions?: readonly FailoverCondition[];
 }
 
 /** Findings for the topologies being viewed. Queries the nodes sparingly, and not at all while no one is looking. */
@@ -114,11 +114,11 @@ export class Diagnostics implements Diagnoser {
   }
 
   describeUnchecked(topologyId: string): Text | undefined {
-    return this.#states.get(topologyId)?.notChecked;
+    return this.#states.get(topologyId)?.uncheckedNote;
   }
 
   failoverConditionsOf(topologyId: string): readonly FailoverCondition[] {
-    return this.#states.get(topologyId)?.conditions ?? [];
+    return this.#states.get(topologyId)?.failoverConditions ?? [];
   }
 
   topologyWithEvidence(topologyId: string): TopologySnapshot | undefined {
@@ -152,12 +152,12 @@ export class Diagnostics implements Diagnoser {
       if (signal) throwIfCancelled(signal);
       const topology = this.topologyWithEvidence(topologyId);
       if (!firstSample || !topology) return undefined;
-      if (!evenIfHidden && topology.manual?.hiddenFindings) {
-        const { reason } = topology.manual.hiddenFindings;
+      if (!evenIfHidden && topology.manualMode?.findingsObstacle) {
+        const { reason } = topology.manualMode.findingsObstacle;
         const gap = {
           input: 'findings',
           reason,
-          nodes: [],
+          nodeIds: [],
           rules: rulesModule.ALL_RULES.map(({ id }) => id),
         } as const;
         return { topology, findings: NO_FINDINGS, uncheckedInputs: [gap] };
@@ -171,8 +171,8 @@ export class Diagnostics implements Diagnoser {
         return {
           topology,
           findings: this.#withOfferedRemedies(findings, topology, rulesModule),
-          uncheckedInputs: rulesModule.findCheckGaps(topology, rulesModule.ALL_RULES),
-          conditions: rulesModule.evaluateFailoverConditions(topology, findings),
+          uncheckedInputs: rulesModule.findUncheckedInputs(topology, rulesModule.ALL_RULES),
+          failoverConditions: rulesModule.evaluateFailoverConditions(topology, findings),
         };
       await sleep(pauseMs);
       await this.#source.queryNodes(topologyId);
@@ -211,7 +211,7 @@ export class Diagnostics implements Diagnoser {
   #tick(): void {
     const { store, isViewed, now } = this.#source;
     for (const id of [...this.#states.keys()]) if (!store.get(id)) this.#states.delete(id);
-    if (store.engine.kind !== 'ready') return;
+    if (store.engineStatus.kind !== 'ready') return;
     for (const topology of store.topologies) {
       if (!isViewed.call(this.#source, topology.id)) {
         this.#dropStaleFindings(topology.id);
@@ -224,7 +224,7 @@ export class Diagnostics implements Diagnoser {
         pendingGathering,
         evaluatedSnapshot,
         evaluatedAt,
-        since,
+        firstSeenByFindingId: since,
       } = this.#stateOf(topology.id);
       const age = now() - gatheredAt;
       // However an operation has ended, the evidence from before that is outdated.
@@ -270,9 +270,9 @@ export class Diagnostics implements Diagnoser {
       return;
     const oldestObservationAt = Math.min(
       gatheredAt,
-      ...topology.nodes.flatMap(({ answer }) => ('at' in answer ? answer.at : [])),
+      ...topology.nodes.flatMap(({ pollResult }) => ('at' in pollResult ? pollResult.at : [])),
     );
-    if (displayStateOf(toDisplaySnapshot(topology), findings).isExplainedByOperations) return;
+    if (displayStateOf(toDisplaySnapshot(topology), findings).areSymptomsExpected) return;
     for (const runningOperation of topology.runningOperations)
       if (runningOperation.endedAt !== undefined && runningOperation.endedAt < oldestObservationAt)
         this.#source.store.runningOperations.forget(runningOperation);
@@ -284,7 +284,7 @@ export class Diagnostics implements Diagnoser {
       gatheredAt: Number.NEGATIVE_INFINITY,
       fingerprint: '',
       pendingGathering: undefined,
-      since: new Map(),
+      firstSeenByFindingId: new Map(),
       evaluatedSnapshot: undefined,
       evaluatedAt: 0,
       findings: NO_FINDINGS,
@@ -296,7 +296,7 @@ export class Diagnostics implements Diagnoser {
     const nodes = topology.nodes.map((node) => {
       const gatheredEvidence = evidence?.get(node.id);
       return gatheredEvidence &&
-        node.answer.kind !== 'notAsked' &&
+        node.pollResult.kind !== 'notAsked' &&
         gatheredEvidence.containerKey === containerOrPodId(node)
         ? { ...node, evidence: gatheredEvidence.evidence }
         : node;
@@ -332,7 +332,8 @@ export class Diagnostics implements Diagnoser {
     if (!topology || !rulesModule) return NO_FINDINGS;
     const state = this.#stateOf(id);
     const now = this.#source.now();
-    const firstSeen = now - state.evaluatedAt > MAX_EVALUATION_AGE_MS ? new Map() : state.since;
+    const firstSeen =
+      now - state.evaluatedAt > MAX_EVALUATION_AGE_MS ? new Map() : state.firstSeenByFindingId;
     const topologyWithEvidence = this.#withEvidence(topology);
     // Evidence from before a node answered lacks its settings, which would read as a refusal. So may evidence from the
     // middle of an operation.
@@ -341,21 +342,23 @@ export class Diagnostics implements Diagnoser {
       !state.pendingGathering &&
       state.fingerprint === evidenceFingerprint(topology);
     const notChecked = isEvidenceCurrent
-      ? rulesModule.describeCheckGaps(rulesModule.findCheckGaps(topologyWithEvidence, rulesModule.ALL_RULES))
-      : state.notChecked;
+      ? rulesModule.describeUncheckedInputs(
+          rulesModule.findUncheckedInputs(topologyWithEvidence, rulesModule.ALL_RULES),
+        )
+      : state.uncheckedNote;
     const evaluation = rulesModule.evaluateRules(
       topologyWithEvidence,
       firstSeen,
       now,
       this.#activeRules(id, rulesModule),
     );
-    state.since = evaluation.since;
+    state.firstSeenByFindingId = evaluation.firstSeenByFindingId;
     state.evaluatedSnapshot = topology;
     state.evaluatedAt = now;
     // The rules have run all the same, so that a finding has lasted long enough when the user asks for it.
     const areFindingsHidden = hidesFindings(topology);
     const findings = this.#withOfferedRemedies(evaluation.findings, topologyWithEvidence, rulesModule);
-    const pendingFindingIds = [...evaluation.since.keys()].filter(
+    const pendingFindingIds = [...evaluation.firstSeenByFindingId.keys()].filter(
       (findingId) => !findings.some((finding) => finding.id === findingId),
     );
     // Until a server has been asked, its missing evidence would read as "ACL is not available".
@@ -371,17 +374,17 @@ export class Diagnostics implements Diagnoser {
       );
     const previousResult = {
       findings: state.findings,
-      notChecked: state.notChecked,
-      conditions: state.conditions ?? [],
+      uncheckedNote: state.uncheckedNote,
+      failoverConditions: state.failoverConditions ?? [],
     };
     const result = areFindingsHidden
-      ? { findings: NO_FINDINGS, notChecked: undefined, conditions: [] }
+      ? { findings: NO_FINDINGS, uncheckedNote: undefined, failoverConditions: [] }
       : hasSlowNodes(topology)
         ? {
             ...previousResult,
             findings: filterFindingsForSlowNodes(findings, previousResult.findings, topology),
           }
-        : { findings, notChecked, conditions };
+        : { findings, uncheckedNote: notChecked, failoverConditions: conditions };
     if (!deepEqual(result, previousResult)) {
       Object.assign(state, result);
       this.#changed.emit(id);
@@ -393,7 +396,7 @@ export class Diagnostics implements Diagnoser {
   #dropStaleFindings(id: string): void {
     const state = this.#states.get(id);
     if (!state || this.#source.now() - state.evaluatedAt <= MAX_EVALUATION_AGE_MS) return;
-    state.conditions = [];
+    state.failoverConditions = [];
     if (state.findings.length === 0) return;
     state.findings = NO_FINDINGS;
     this.#changed.emit(id);
@@ -420,7 +423,7 @@ export class Diagnostics implements Diagnoser {
     const { unownedOrOpenSlots, gatherNodeEvidence } = await this.#loadRules();
     const engine = await this.#source.connect?.();
     const [rows, records] = engine
-      ? await Promise.all([listAllContainers(engine), readTakeDownRecords(engine, topology.id)])
+      ? await Promise.all([listAllContainers(engine), readShutdownRecords(engine, topology.id)])
       : [[], []];
     const isAnyPaused = topology.nodes.some(({ container }) => container?.state === 'paused');
     const allNodes = store.topologies.flatMap(({ nodes }) => nodes);
@@ -431,16 +434,16 @@ export class Diagnostics implements Diagnoser {
       now,
       connectionTo: (id: string) => this.#source.connectionTo(id),
       targetTo: (id: string) => this.#source.targetTo(id),
-      outputOf: this.#source.readPodLog?.bind(this.#source),
-      rows,
-      records,
-      pauses: engine && isAnyPaused ? await readSentinelPauses(engine, topology) : [],
-      allNodes,
-      doubtfulSlots: unownedOrOpenSlots(topology),
+      readLogOf: this.#source.readPodLog?.bind(this.#source),
+      containers: rows,
+      shutdownRecords: records,
+      sentinelPauses: engine && isAnyPaused ? await readSentinelPauses(engine, topology) : [],
+      nodesOfAllTopologies: allNodes,
+      slotsNeedingKeyCounts: unownedOrOpenSlots(topology),
       hasOurCertificates: topology.origin === 'created' && topology.spec?.tls === true,
-      isRoutine,
+      isBackgroundPoll: isRoutine,
     };
-    const queriedNodes = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
+    const queriedNodes = topology.nodes.filter(({ pollResult }) => pollResult.kind !== 'notAsked');
     await pLimit(MAX_CONCURRENT_NODE_QUERIES).map(queriedNodes, async (node) => {
       const previous = state.evidence.get(node.id);
       const previousEvidence =
@@ -468,9 +471,9 @@ function filterFindingsForSlowNodes(
 
 /** A key that changes with the status that a node's row shows. */
 function statusKeyOf(node: NodeSnapshot | undefined): string | undefined {
-  if (node?.answer.kind !== 'data') return node && `${node.container?.state} ${node.answer.kind}`;
-  const { replication, cluster } = node.answer;
-  return `${replication.role === 'replica' ? replication.link : 'master'} ${cluster?.state}`;
+  if (node?.pollResult.kind !== 'data') return node && `${node.container?.state} ${node.pollResult.kind}`;
+  const { replication, cluster } = node.pollResult;
+  return `${replication.role === 'replica' ? replication.linkStatus : 'master'} ${cluster?.state}`;
 }
 
 /** A new problem is checked again soon, then less and less often: it may pass, or its cause may reach the log later. */
@@ -487,13 +490,13 @@ function gatherIntervalMs(gatheredAt: number, firstSeen: FirstSeenByFindingId): 
 function evidenceFingerprint({ nodes }: TopologySnapshot): string {
   return nodes
     .map((node) => {
-      const { answer, pod } = node;
+      const { pollResult, pod } = node;
       const containerKey = `${containerOrPodId(node)} ${containerStatusOf(node)?.state} ${pod?.restartCount}`;
-      if (answer.kind === 'sentinel')
-        return `${containerKey} ${answer.server.runId} ${answer.views.map((view) => `${view.masterName} ${view.otherSentinels.length}`).join()} ${answer.tilt}`;
-      if (answer.kind !== 'data') return `${containerKey} ${answer.kind}`;
-      const { replication, server, cluster } = answer;
-      const link = replication.role === 'replica' ? replication.link : '';
+      if (pollResult.kind === 'sentinel')
+        return `${containerKey} ${pollResult.server.runId} ${pollResult.masterViews.map((view) => `${view.masterName} ${view.otherSentinels.length}`).join()} ${pollResult.isInTilt}`;
+      if (pollResult.kind !== 'data') return `${containerKey} ${pollResult.kind}`;
+      const { replication, server, cluster } = pollResult;
+      const link = replication.role === 'replica' ? replication.linkStatus : '';
       const slots = cluster ? `${cluster.slotsAssigned} ${cluster.open.map((o) => o.slot).join()}` : '';
       return `${containerKey} ${server.runId} ${replication.role} ${link} ${slots}`;
     })

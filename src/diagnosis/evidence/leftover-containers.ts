@@ -1,7 +1,7 @@
 import {
-  type ContainerRow,
-  containerNameBeforeSetAside,
+  type ContainerSummary,
   isPendingReplacementFor,
+  originalNameOfReplacedContainer,
 } from '../../core/docker/containers/container-row';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
 import type { EngineEvidence, LeftoverContainer } from '../../core/model/observed/evidence/engine';
@@ -10,19 +10,19 @@ import { isWithinPath } from '../../core/model/util/is-within-path';
 
 /** The container that an interrupted recreation of a node's container has left; undefined if there is none. */
 export function findLeftoverContainer(
-  { container, intended }: NodeSnapshot,
+  { container, intendedRole: intended }: NodeSnapshot,
   evidence: DataNodeEvidence & EngineEvidence,
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
 ): LeftoverContainer | undefined {
   if (!container) return undefined;
   const { id, name, status, volumeName } = container;
   if (
-    containerNameBeforeSetAside(name, id) !== undefined ||
+    originalNameOfReplacedContainer(name, id) !== undefined ||
     rows.some(({ facts }) => isPendingReplacementFor(facts, id))
   )
     return { kind: 'unreplaced', name, status };
   const oldContainer = rows.find(
-    ({ facts }) => containerNameBeforeSetAside(facts.name, facts.id) === name,
+    ({ facts }) => originalNameOfReplacedContainer(facts.name, facts.id) === name,
   )?.facts;
   if (!oldContainer) return undefined;
   const folder = evidence.config?.dir || '/data';

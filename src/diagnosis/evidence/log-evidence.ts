@@ -11,16 +11,21 @@ import { masterOf, requireContainer } from '../../core/model/topology';
 import { isInRestartLoop } from '../findings/restarting';
 import { hasUnreachablePeer } from '../findings/sentinel/sentinel-reach';
 import { findFatalLine, findLastFatalLine, findLinkErrorLine } from '../logs/log-causes';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 import type { InspectedContainer } from './mounts';
 import { createFailSafeReader } from './try-read';
 
-export const isMasterLinkDown = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
+export const isMasterLinkDown = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' &&
+  pollResult.replication.role === 'replica' &&
+  pollResult.replication.linkStatus === 'down';
 
 /** @param node with its other evidence */
-export async function readPodLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<LogEvidence> {
-  const { outputOf } = round;
+export async function readPodLogEvidence(
+  node: NodeSnapshot,
+  round: EvidenceGatheringContext,
+): Promise<LogEvidence> {
+  const { readLogOf: outputOf } = round;
   const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
   if (!outputOf || !node.pod || hasNoOutput || !mayLogExplainProblem(node, round.topology)) return {};
   const output = await createFailSafeReader(node, round)('log', () => outputOf(node.id));
@@ -32,7 +37,7 @@ export async function readContainerLogEvidence(
   engine: Engine,
   node: NodeSnapshot,
   inspected: InspectedContainer | undefined,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
 ): Promise<LogEvidence> {
   if (!mayLogExplainProblem(node, round.topology)) return {};
   // If the engine could not start the container, the log is from an earlier run.
@@ -48,19 +53,21 @@ export async function readContainerLogEvidence(
 
 /** Whether something is wrong with a node that its log may explain. @param node with its other evidence */
 function mayLogExplainProblem(node: NodeSnapshot, topology: TopologySnapshot): boolean {
-  const { answer, container, evidence } = node;
-  if (container?.state === 'paused' || container?.machineIsAway) return false;
+  const { pollResult, container, evidence } = node;
+  if (container?.state === 'paused' || container?.isMachineUnreachable) return false;
   if (isInRestartLoop(node) || isMasterLinkDown(node)) return true;
-  if (answer.kind === 'sentinel')
-    return answer.tilt || hasUnreachablePeer(node) || evidence?.file?.wasSaved === false;
-  if (answer.kind !== 'data') return answer.kind !== 'pending';
-  const { replication, server } = answer;
+  if (pollResult.kind === 'sentinel')
+    return (
+      pollResult.isInTilt || hasUnreachablePeer(node) || evidence?.sentinelConfigFile?.wasSaved === false
+    );
+  if (pollResult.kind !== 'data') return pollResult.kind !== 'pending';
+  const { replication, server } = pollResult;
   const hasResynced =
     replication.role === 'master' && (evidence?.counters?.fullSyncs ?? 0) > replication.replicas.length;
   const hasLostReplica = topology.nodes.some(
     (other) => isMasterLinkDown(other) && masterOf(other, topology)?.id === node.id,
   );
-  return server.failedSave !== undefined || hasResynced || hasLostReplica;
+  return server.failedSaveInfoField !== undefined || hasResynced || hasLostReplica;
 }
 
 /** The end of a container's output. @throws Failure */
@@ -102,7 +109,7 @@ function toLogEvidence(
     log,
     // Errors in the configuration go to the output even if there is a log file.
     fatalLine:
-      'server' in node.answer && !isInRestartLoop(node)
+      'server' in node.pollResult && !isInRestartLoop(node)
         ? undefined
         : (findFatalMessage(logFileEntries) ?? findFatalMessage(output)),
     linkError: isMasterLinkDown(node) ? findLinkErrorLine(log) : undefined,

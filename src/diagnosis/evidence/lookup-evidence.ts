@@ -9,7 +9,7 @@ import { findNodeAt, replicationOf, sentinelViewsOf } from '../../core/model/top
 import { isNodeHostname, settingValueOf } from '../links/link-ends';
 import type { InspectedContainer } from './mounts';
 
-interface LookupContext {
+interface DnsLookupContext {
   readonly engine: Engine;
   /** With its other evidence. */
   readonly node: NodeSnapshot;
@@ -38,7 +38,7 @@ const MAX_FILES_TO_READ = 4;
  * start.
  */
 async function readConfiguredMasterHosts(
-  { engine, node, inspected }: LookupContext,
+  { engine, node, inspected }: DnsLookupContext,
   view: SentinelView,
 ): Promise<string[]> {
   const { Id, Path, Args, Config, State } = inspected;
@@ -48,7 +48,7 @@ async function readConfiguredMasterHosts(
     .split(/[\s;&|<>"']+/)
     .filter((arg) => /\.(conf|sh)\b/.test(arg))
     .map((arg) => posix.resolve(Config.WorkingDir || '/', arg));
-  const paths = [...new Set(namedPaths)].filter((path) => path !== node.evidence?.file?.path);
+  const paths = [...new Set(namedPaths)].filter((path) => path !== node.evidence?.sentinelConfigFile?.path);
   for (const path of paths.slice(0, MAX_FILES_TO_READ)) {
     const changedAt = await readFileModifiedTime(engine, Id, path);
     if (changedAt === undefined || changedAt > Date.parse(State.StartedAt)) continue;
@@ -60,7 +60,7 @@ async function readConfiguredMasterHosts(
 }
 
 /** Finds the master's host for a sentinel that shows an IP address, but may have a host name. */
-async function findHiddenMasterHost(context: LookupContext, view: SentinelView): Promise<MasterHost> {
+async function findHiddenMasterHost(context: DnsLookupContext, view: SentinelView): Promise<MasterHost> {
   const master = findNodeAt(context.topology, view.masterIp, view.masterPort);
   const guess = { name: master?.container?.name ?? view.masterName, isGuess: true };
   if (view.configEpoch > 0) {
@@ -77,7 +77,7 @@ async function findHiddenMasterHost(context: LookupContext, view: SentinelView):
 }
 
 /** The host by which a sentinel, or a replica that the sentinels are to promote, knows its master. */
-async function findMasterHost(context: LookupContext): Promise<MasterHost | undefined> {
+async function findMasterHost(context: DnsLookupContext): Promise<MasterHost | undefined> {
   const { node, topology } = context;
   const [view] = sentinelViewsOf(node);
   if (view)
@@ -95,22 +95,22 @@ async function findMasterHost(context: LookupContext): Promise<MasterHost | unde
  * @throws Failure
  */
 export async function readDnsLookupEvidence(
-  context: LookupContext,
+  context: DnsLookupContext,
   previous: DnsLookupEvidence | undefined,
 ): Promise<DnsLookupEvidence | undefined> {
   const { engine, node, inspected, topology } = context;
   const host = await findMasterHost(context);
   if (host === undefined || host.name === '') return undefined;
-  const answeredAt = 'at' in node.answer ? node.answer.at : 0;
+  const answeredAt = 'at' in node.pollResult ? node.pollResult.at : 0;
   if (isIpAddress(host.name))
-    return node.evidence?.mayHideHostnames ? { ...host, at: answeredAt, blocks: undefined } : undefined;
+    return node.evidence?.mayHideHostnames ? { ...host, at: answeredAt, wouldBlock: undefined } : undefined;
   // The test takes two seconds, and is about a master that still runs.
   if (topology.nodes.some((one) => one.container?.state === 'exited' && isNodeHostname(one, host.name)))
     return undefined;
   // The machine may have gone offline or online since.
   if (previous?.name === host.name && answeredAt - previous.at < MAX_LOOKUP_AGE_MS)
     return { ...previous, isGuess: host.isGuess };
-  return { ...host, at: answeredAt, blocks: await wouldDnsLookupBlock(engine, inspected.Id, host.name) };
+  return { ...host, at: answeredAt, wouldBlock: await wouldDnsLookupBlock(engine, inspected.Id, host.name) };
 }
 
 const MAX_LOOKUP_AGE_MS = 50_000;

@@ -16,7 +16,7 @@ import { requireContainer } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
 import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
 import { findKnownImageByName } from '../../core/startup/images';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 import { type InspectedContainer, inspectedMountsOf } from './mounts';
 
 const SERVER_CONFIG_PATTERN = /\/(?![^/]*sentinel)[^/]*(redis|valkey)[^/]*\.conf$/i;
@@ -38,7 +38,12 @@ export async function findUnreadConfigFile(
   if (namedPath) {
     const mount = findMountOf(namedPath, binds);
     return mount && (await isContainerFolder(engine, inspected.Id, namedPath))
-      ? { path: namedPath, source: mountSourcePath(namedPath, mount), isFolder: true, isNamed: true }
+      ? {
+          path: namedPath,
+          hostPath: mountSourcePath(namedPath, mount),
+          isFolder: true,
+          isNamedInCommand: true,
+        }
       : undefined;
   }
   // A script may pass the file on in another way, so this takes a command that is understood completely.
@@ -49,13 +54,13 @@ export async function findUnreadConfigFile(
   if (configMount)
     return {
       path: configMount.destination,
-      source: configMount.source,
+      hostPath: configMount.source,
       isFolder: await isContainerFolder(engine, inspected.Id, configMount.destination),
     };
   const copiedPath = findKnownImageByName(inspected.Config.Image)
     ? undefined
     : (await listImageCopyTargets(engine, inspected.Image)).find(isUnusedConfigFile);
-  return copiedPath === undefined ? undefined : { path: copiedPath, source: undefined, isFolder: false };
+  return copiedPath === undefined ? undefined : { path: copiedPath, hostPath: undefined, isFolder: false };
 }
 
 /** Other servers that mount this node's data folder. */
@@ -63,24 +68,26 @@ export function findServersSharingData(
   node: NodeSnapshot,
   evidence: ServerEvidence & DataNodeEvidence & EngineEvidence,
   otherNodes: readonly NodeSnapshot[],
-  { rows }: EvidenceRound,
+  { containers: rows }: EvidenceGatheringContext,
 ): NodeSnapshot[] {
   const files = dataFilesOf(node, evidence, evidence.container?.mounts ?? []);
   if (files.length === 0) return [];
   const sharingRows = rows.filter(
     ({ facts, mountSources = [] }) =>
       facts.id === node.container?.id ||
-      mountSources.some((source) => files.some(({ place }) => isWithinPath(place, source))),
+      mountSources.some((source) => files.some(({ hostPath: place }) => isWithinPath(place, source))),
   );
   const ids = new Set<string | undefined>(sharingRows.map(({ facts }) => facts.id));
-  return otherNodes.filter(({ answer, container }) => answer.kind === 'data' && ids.has(container?.id));
+  return otherNodes.filter(
+    ({ pollResult, container }) => pollResult.kind === 'data' && ids.has(container?.id),
+  );
 }
 
 /** Where a server of another topology keeps its data. @throws Failure, NoRoute, NoReply, ServerError */
 export async function readOtherServerDataFiles(
   engine: Engine,
   node: NodeSnapshot,
-  { connectionTo, now }: EvidenceRound,
+  { connectionTo, now }: EvidenceGatheringContext,
 ): Promise<ServerSharingDataFiles> {
   const [inspected, dataEvidence] = await Promise.all([
     inspectContainer(engine, requireContainer(node).id),

@@ -10,7 +10,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { queryMayHideHostnames, querySentinelEvidence } from '../../core/redis/queries/query-evidence';
-import type { EvidenceRound } from './evidence-round';
+import type { EvidenceGatheringContext } from './evidence-round';
 
 interface QueriedSentinel {
   readonly evidence: AccessEvidence & SentinelEvidence;
@@ -21,7 +21,7 @@ interface QueriedSentinel {
 /** Queries a sentinel, unless a name lookup has stalled it. @throws NoRoute, NoReply, ServerError */
 export async function readSentinelEvidence(
   node: NodeSnapshot,
-  round: EvidenceRound,
+  round: EvidenceGatheringContext,
 ): Promise<QueriedSentinel> {
   const connection = await round.connectionTo(node.id);
   const { configFile, ...evidence } = await connection.sentinelStallDetector.runUnlessStalled(() =>
@@ -42,7 +42,7 @@ export async function readSentinelFileEvidence(
   const content = (await readContainerFile(engine, requireContainer(node).id, path))?.toString('utf8');
   if (content === undefined) return {};
   return {
-    file: parseSentinelFile(path, content, passwordFingerprint),
+    sentinelConfigFile: parseSentinelFile(path, content, passwordFingerprint),
     settings: pickObservedSettings(parseDirectives(content)),
   };
 }

@@ -6,7 +6,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import { isMasterLinkDown } from './log-evidence';
 
-const runsAsPid1 = ({ answer }: NodeSnapshot): boolean => 'server' in answer && answer.server.processId === 1;
+const runsAsPid1 = ({ pollResult }: NodeSnapshot): boolean =>
+  'server' in pollResult && pollResult.server.processId === 1;
 
 /** Whether a rule may ask how a node starts. @param settings the settings that its server has reported */
 export const needsStartupEvidence = (
@@ -24,25 +25,33 @@ export const needsStartupEvidence = (
 export function toStartupEvidence(node: NodeSnapshot, startup: ServerStartup | undefined): StartupEvidence {
   const isMaster = observedRole(node) === 'master';
   return {
-    startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
-    startsWith:
-      startup?.isServer && !startup.mayStartSeveral ? pickStartupChoices(startup.directives) : undefined,
+    startsAsMaster: startup?.persistence !== undefined && startup.replicaOf === undefined,
+    settingsAtStart:
+      startup?.isServer && !startup.mayStartSeveralServers
+        ? pickStartupChoices(startup.directives)
+        : undefined,
     isStartedByHand: startup && !runsAsPid1(node) && !startupStartsNode(startup, node),
-    getsIdAtStart: startup?.getsSameIdAtStart,
-    followsAtStart: isMaster ? startup?.follows : undefined,
+    getsSameIdAtStart: startup?.getsSameIdAtStart,
+    replicaOfAtStart: isMaster ? startup?.replicaOf : undefined,
     persistenceAtStart: isMaster ? startup?.persistence : undefined,
   };
 }
 
 const startupStartsNode = (
-  { isServer, mayStartSeveral, expectedPort, otherPort }: ServerStartup,
+  { isServer, mayStartSeveralServers: mayStartSeveral, expectedPort, otherPort }: ServerStartup,
   { port }: NodeSnapshot,
 ): boolean => isServer && (mayStartSeveral || port === expectedPort || port === otherPort);
 
-const sharesSentinelId = ({ id, answer: nodeAnswer }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
-  nodeAnswer.kind === 'sentinel' &&
+const sharesSentinelId = (
+  { id, pollResult: nodePollResult }: NodeSnapshot,
+  { nodes }: TopologySnapshot,
+): boolean =>
+  nodePollResult.kind === 'sentinel' &&
   nodes.some(
-    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === nodeAnswer.myId,
+    (other) =>
+      other.id !== id &&
+      other.pollResult.kind === 'sentinel' &&
+      other.pollResult.myId === nodePollResult.myId,
   );
 
 /**

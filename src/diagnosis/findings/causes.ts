@@ -46,14 +46,14 @@ function createRootCauseLookup(findings: readonly Finding[]): (finding: Finding)
 }
 
 const isExplanationFor = (cause: Finding, { rule, nodes }: Finding): boolean =>
-  (cause.explains ?? []).some(
-    ({ rules, on }) =>
+  (cause.symptomRules ?? []).some(
+    ({ rules, onlyOnNodeIds: on }) =>
       rules.some((id) => id === rule) && (!on || (nodes.length > 0 && nodes.every((id) => on.includes(id)))),
   );
 
-const asSymptomOf = (cause: Finding, { commands: _, ...symptom }: Finding): Finding => ({
+const asSymptomOf = (cause: Finding, { shellCommands: _, ...symptom }: Finding): Finding => ({
   ...symptom,
   causedBy: cause.id,
   remedy: adviceRemedy(text('Fix the cause first: {0}', cause.what)),
-  ...(symptom.remedy.kind === 'action' && { withheld: symptom.remedy.repair }),
+  ...(symptom.remedy.kind === 'action' && { repairOnRequest: symptom.remedy.repair }),
 });

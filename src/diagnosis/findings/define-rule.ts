@@ -24,29 +24,29 @@ const asSymptoms = (entry: SymptomRules | RuleId): SymptomRules =>
 
 /** A match as its rule writes it. */
 export interface RuleMatchDraft
-  extends Omit<RuleMatch, 'about' | 'evidence' | 'remedy' | 'explains' | 'parts'> {
+  extends Omit<RuleMatch, 'subjectKey' | 'evidence' | 'remedy' | 'symptomRules' | 'perNodeMatches'> {
   /** The deduplication key; defaults to the node ids. */
-  readonly about?: string;
+  readonly subjectKey?: string;
   readonly evidence: ConditionalList<EvidenceLine>;
   readonly remedy: RepairOrAdvice;
-  readonly explains?: SymptomList;
+  readonly symptoms?: SymptomList;
   readonly parts?: readonly RuleMatchDraft[];
 }
 
 /** The part of a match that says what to do. */
-export type RuleMatchRemedy = Pick<RuleMatchDraft, 'remedy' | 'commands' | 'withheld'>;
+export type RuleMatchRemedy = Pick<RuleMatchDraft, 'remedy' | 'shellCommands' | 'repairOnRequest'>;
 
-const matchKeyOf = ({ about, nodes }: RuleMatchDraft): string => about ?? nodes.join(' ');
+const matchKeyOf = ({ subjectKey: about, nodes }: RuleMatchDraft): string => about ?? nodes.join(' ');
 
 function asMatch(draft: RuleMatchDraft): RuleMatch {
-  const { evidence, remedy, explains, parts, ...rest } = draft;
+  const { evidence, remedy, symptoms: explains, parts, ...rest } = draft;
   return {
     ...rest,
-    about: matchKeyOf(draft),
+    subjectKey: matchKeyOf(draft),
     evidence: flattenConditionalList(evidence),
     remedy: 'kind' in remedy ? repairRemedy(remedy) : adviceRemedy(remedy),
-    ...(explains && { explains: flattenConditionalList(explains).map(asSymptoms) }),
-    ...(parts && { parts: parts.map(asMatch) }),
+    ...(explains && { symptomRules: flattenConditionalList(explains).map(asSymptoms) }),
+    ...(parts && { perNodeMatches: parts.map(asMatch) }),
   };
 }
 
@@ -54,21 +54,21 @@ type MatchFinder = (snapshot: TopologySnapshot) => RuleMatchDraft | readonly Rul
 
 /** By default, a rule needs only the nodes' answers, offers no repair, and its matches are reported at once. */
 export interface RuleDefinition
-  extends Omit<FindingRule, 'requiredInputs' | 'repairs' | 'reportAfterMs' | 'find'>,
-    Partial<Pick<FindingRule, 'requiredInputs' | 'repairs' | 'reportAfterMs'>> {
+  extends Omit<FindingRule, 'requiredInputs' | 'repairKinds' | 'reportAfterMs' | 'find'>,
+    Partial<Pick<FindingRule, 'requiredInputs' | 'repairKinds' | 'reportAfterMs'>> {
   readonly find: MatchFinder;
 }
 
 export const defineRule = ({
   requiredInputs = [],
-  repairs = [],
+  repairKinds: repairs = [],
   reportAfterMs = 0,
   find,
   ...rule
 }: RuleDefinition): FindingRule => ({
   ...rule,
   requiredInputs,
-  repairs,
+  repairKinds: repairs,
   reportAfterMs,
   find: (snapshot) => [find(snapshot)].flat().map(asMatch),
 });
@@ -115,7 +115,9 @@ export function combineIntoOneMatch<T>(
   if (first === undefined) return [];
   const combined = toMatch([first, ...otherItems]);
   if (otherItems.length === 0) return [combined];
-  return [{ ...combined, about: SEVERAL_NODES_SUBJECT_KEY, parts: items.map((item) => toMatch([item])) }];
+  return [
+    { ...combined, subjectKey: SEVERAL_NODES_SUBJECT_KEY, parts: items.map((item) => toMatch([item])) },
+  ];
 }
 
 /** Reports the owner's deliberate choices separately, so that repairing the other items leaves them alone. */
@@ -127,7 +129,11 @@ export function matchDeliberateSeparately<T>(
   const accidentalMatches = toMatch(items.filter((item) => !isDeliberate(item)));
   const deliberateMatches = toMatch(items.filter(isDeliberate)).map((draft): RuleMatchDraft => {
     const isKeyTaken = accidentalMatches.some((fault) => matchKeyOf(fault) === matchKeyOf(draft));
-    return { ...draft, about: isKeyTaken ? draft.nodes.join(' ') : draft.about, isChoice: true };
+    return {
+      ...draft,
+      subjectKey: isKeyTaken ? draft.nodes.join(' ') : draft.subjectKey,
+      isDeliberateSetting: true,
+    };
   });
   return [...accidentalMatches, ...deliberateMatches];
 }

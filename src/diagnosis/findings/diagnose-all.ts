@@ -9,9 +9,9 @@ export interface TopologyHealthSummary {
   readonly engine: string;
   readonly topology: TopologySnapshot;
   readonly health: Health;
-  readonly conditions: readonly FailoverCondition[];
+  readonly failoverConditions: readonly FailoverCondition[];
   /** About interrupted drills. */
-  readonly notes: readonly Text[];
+  readonly interruptedDrillNotes: readonly Text[];
 }
 
 /** Lists all topologies with the same health as a diagnosis of each gives. Changes nothing. @throws Failure, Cancelled */
@@ -23,15 +23,15 @@ export async function diagnoseAllTopologies(
     const examination = await session.diagnostics.diagnose(id, signal);
     // Removed in the meantime, perhaps by a job that runs beside this one.
     if (!examination) return [];
-    const { topology, findings, conditions = [] } = examination;
-    const notes = interruptedDrillRemarks(app.forEngineHosting(id), id);
+    const { topology, findings, failoverConditions: conditions = [] } = examination;
+    const notes = interruptedDrillRemarks(app.contextForEngineOf(id), id);
     return [
       {
         engine: session.name,
         topology,
         health: topologyHealthWithFindings(topology, findings),
-        conditions,
-        notes,
+        failoverConditions: conditions,
+        interruptedDrillNotes: notes,
       },
     ];
   });

@@ -9,7 +9,7 @@ export interface Diagnosis extends TopologyExamination {
   /** Takes the findings into account. */
   readonly health: Health;
   /** Only from {@link diagnoseWithClientAccess}. */
-  readonly access?: ClientAccess | undefined;
+  readonly clientAccess?: ClientAccess | undefined;
 }
 
 /**
@@ -36,5 +36,5 @@ export async function diagnoseWithClientAccess(
     diagnoseTopology(app, topologyId, signal),
     app.diagnostics.probeAsClient(topologyId),
   ]);
-  return { ...diagnosis, access: accessFromProbe(diagnosis.topology) };
+  return { ...diagnosis, clientAccess: accessFromProbe(diagnosis.topology) };
 }

@@ -56,7 +56,7 @@ import { unwritableSentinelFileRule } from './sentinel/sentinel-file';
 import * as reachRules from './sentinel/sentinel-reach';
 import * as settingRules from './sentinel/sentinel-settings';
 import * as viewRules from './sentinel/sentinel-views';
-import { staleReplicasRule, staleSentinelsRule } from './sentinel/silent-peers';
+import { staleReplicasRule, staleSentinelsRule } from './sentinel/unresponsive-peers';
 import { blockedCommandsRule, sentinelCommandRenamedRule } from './servers/blocked-commands';
 import { settingsDifferRule } from './servers/differing-settings';
 import * as leftBehind from './servers/interrupted-operations';
@@ -203,7 +203,7 @@ export const RULES_BY_CATEGORY: Readonly<Record<string, readonly FindingRule[]>>
     replicationRules.writableReplicaRule,
   ],
   failover: [
-    leftBehind.failoverStillHeldRule,
+    leftBehind.promotionStillBlockedRule,
     blockedCommandsRule,
     readinessRules.loginFailsAfterFailoverRule,
     readinessRules.writesRejectedAfterFailoverRule,
@@ -237,7 +237,7 @@ interface RuleEvaluation {
   /** The worst cause first, each followed by its symptoms. */
   readonly findings: readonly Finding[];
   /** Pass this in with the next snapshot. */
-  readonly since: FirstSeenByFindingId;
+  readonly firstSeenByFindingId: FirstSeenByFindingId;
 }
 
 /**
@@ -254,11 +254,11 @@ export function evaluateRules(
   const firstSeen = new Map<string, number>();
   const findings: Finding[] = [];
   const reportableIds = new Set<string>();
-  const expectedRuleIds = snapshot.manual?.expectedRuleIds ?? [];
+  const expectedRuleIds = snapshot.manualMode?.expectedRuleIds ?? [];
   for (const rule of runnableRules(applicableRules(rules, snapshot), snapshot)) {
     if (expectedRuleIds.includes(rule.id)) continue;
     for (const match of rule.find(snapshot)) {
-      const id = `${rule.id}/${match.about}`;
+      const id = `${rule.id}/${match.subjectKey}`;
       const firstSeenAt = previousFirstSeen.get(id) ?? now;
       firstSeen.set(id, firstSeenAt);
       if (now - firstSeenAt >= rule.reportAfterMs) reportableIds.add(id);
@@ -278,14 +278,15 @@ export function evaluateRules(
       ...f,
       ...replaceRefusedRepair(f.remedy, snapshot),
     })),
-    since: firstSeen,
+    firstSeenByFindingId: firstSeen,
   };
 }
 
 /** A rule that compares pairs of nodes quotes a node once for each pair. */
 const withoutRepeats = (lines: RuleMatch['evidence']): RuleMatch['evidence'] =>
   lines.filter(
-    (line, i) => lines.findIndex(({ node, words }) => node === line.node && words === line.words) === i,
+    (line, i) =>
+      lines.findIndex(({ node, content: words }) => node === line.node && words === line.content) === i,
   );
 
 /** If starting nodes would help, their stopped state is evidence too. */
@@ -309,14 +310,14 @@ function evidenceWithStoppedNodes(
 function replaceRefusedRepair(
   remedy: Remedy,
   snapshot: TopologySnapshot,
-): Pick<RuleMatch, 'remedy' | 'commands'> {
+): Pick<RuleMatch, 'remedy' | 'shellCommands'> {
   const refusal = remedy.kind === 'action' && findRepairRefusal(remedy.repair, snapshot);
   if (!refusal) return { remedy };
   const commands = manualShellCommandsOf(refusal, snapshot);
   const next = manualStepsAdviceOf(refusal, commands);
   const separator = refusal.why.key.endsWith('.') ? ' ' : '. ';
   const advice = next ? joinTexts([refusal.why, next], separator) : refusal.why;
-  return { remedy: adviceRemedy(advice), ...(commands.length > 0 && { commands }) };
+  return { remedy: adviceRemedy(advice), ...(commands.length > 0 && { shellCommands: commands }) };
 }
 
 /**

@@ -1,6 +1,6 @@
-import { isUnpolledAndNotReportedDown } from '../../core/model/answers/peer-reports';
 import { describeWhyNotPolled } from '../../core/model/health/node-health';
 import { joinFirstThreeNames } from '../../core/model/node-names';
+import { isUnpolledAndNotReportedDown } from '../../core/model/poll-results/peer-reports';
 import type { UncheckedInput } from '../../core/model/rules/examination';
 import type { FindingRule, RuleInput } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -9,7 +9,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { ambiguousServicesLeadingToReplica, serviceMissesMasterRule } from './pods/services';
 
-interface InputCheck {
+interface RuleInputCheck {
   /** Whether a node has provided the input; undefined if it is not expected to. */
   readonly isProvidedBy: (node: NodeSnapshot) => boolean | undefined;
   /** Describes what was not checked on these nodes, and why. */
@@ -18,17 +18,17 @@ interface InputCheck {
 
 /** A node that does not respond is reported as such, and lacks nothing else. */
 const providedByKind =
-  (kind: 'data' | 'sentinel', read: (node: NodeSnapshot) => unknown): InputCheck['isProvidedBy'] =>
+  (kind: 'data' | 'sentinel', read: (node: NodeSnapshot) => unknown): RuleInputCheck['isProvidedBy'] =>
   (node) =>
-    node.answer.kind === kind && node.evidence ? read(node) !== undefined : undefined;
+    node.pollResult.kind === kind && node.evidence ? read(node) !== undefined : undefined;
 
 const providedUnlessRefused =
-  (command: string): InputCheck['isProvidedBy'] =>
-  ({ answer }) =>
-    'server' in answer ? answer.refused !== command : undefined;
+  (command: string): RuleInputCheck['isProvidedBy'] =>
+  ({ pollResult }) =>
+    'server' in pollResult ? pollResult.refusedCommand !== command : undefined;
 
-const sourceInputCheck = (isProvidedBy: (node: NodeSnapshot) => boolean): InputCheck => ({
-  isProvidedBy: (node) => (node.answer.kind === 'notAsked' ? undefined : isProvidedBy(node)),
+const sourceInputCheck = (isProvidedBy: (node: NodeSnapshot) => boolean): RuleInputCheck => ({
+  isProvidedBy: (node) => (node.pollResult.kind === 'notAsked' ? undefined : isProvidedBy(node)),
   describeGap: (_, nodes) =>
     nodes.some(({ pod }) => pod)
       ? text('configuration files, and what only Docker shows (no command is run in pods)')
@@ -49,20 +49,20 @@ function sourceLacksInput(input: RuleInput, snapshot: TopologySnapshot): boolean
   return ability !== undefined && !sourceHasAbility(snapshot, ability);
 }
 
-const INPUT_CHECKS: Readonly<Record<Exclude<RuleInput, 'everyNode'>, InputCheck>> = {
+const INPUT_CHECKS: Readonly<Record<Exclude<RuleInput, 'everyNode'>, RuleInputCheck>> = {
   container: sourceInputCheck(({ container }) => container !== undefined),
   members: sourceInputCheck(hasContainerOrPod),
   process: sourceInputCheck(hasContainerOrPod),
   log: {
     // The log is read only if something is wrong.
     isProvidedBy: (node) =>
-      node.answer.kind === 'notAsked'
+      node.pollResult.kind === 'notAsked'
         ? undefined
         : hasContainerOrPod(node) && !node.evidence?.isLogUnreadable,
     describeGap: (names) => text('the log of {0} (not readable)', names),
   },
   file: {
-    isProvidedBy: providedByKind('sentinel', ({ evidence }) => evidence?.file),
+    isProvidedBy: providedByKind('sentinel', ({ evidence }) => evidence?.sentinelConfigFile),
     describeGap: (names) => text('the configuration file of {0} (not readable)', names),
   },
   config: {
@@ -84,9 +84,9 @@ const INPUT_CHECKS: Readonly<Record<Exclude<RuleInput, 'everyNode'>, InputCheck>
   },
   keys: {
     isProvidedBy: ({ evidence }) =>
-      evidence?.strandedKeys && ['none', 'found'].includes(evidence.strandedKeys.kind),
+      evidence?.keysOutsideOwnSlots && ['none', 'found'].includes(evidence.keysOutsideOwnSlots.kind),
     describeGap: (names, nodes) =>
-      nodes.every(({ evidence }) => evidence?.strandedKeys?.kind === 'moving')
+      nodes.every(({ evidence }) => evidence?.keysOutsideOwnSlots?.kind === 'moving')
         ? text('keys of other masters on {0} (slots are being moved)', names)
         : text('keys of other masters on {0} (the keys could not be counted by slot)', names),
   },
@@ -119,11 +119,14 @@ export function runnableRules(
 }
 
 /** Lists what the rules could not check in a snapshot with evidence. */
-export function findCheckGaps(snapshot: TopologySnapshot, rules: readonly FindingRule[]): UncheckedInput[] {
+export function findUncheckedInputs(
+  snapshot: TopologySnapshot,
+  rules: readonly FindingRule[],
+): UncheckedInput[] {
   const toGap = (input: RuleInput, nodes: readonly NodeSnapshot[], reason: Text): UncheckedInput => ({
     input,
     reason,
-    nodes: nodes.map(({ id }) => id),
+    nodeIds: nodes.map(({ id }) => id),
     rules: rules.filter(({ requiredInputs }) => requiredInputs.includes(input)).map(({ id }) => id),
   });
   const gaps = groupBy(
@@ -136,9 +139,9 @@ export function findCheckGaps(snapshot: TopologySnapshot, rules: readonly Findin
       text('{0} ({1})', joinFirstThreeNames(nodes), describeWhyNotPolled(nodes[0]) ?? ''),
     ),
   );
-  for (const address of snapshot.silentAddresses ?? [])
+  for (const address of snapshot.unresponsiveAddresses ?? [])
     gaps.push(toGap('everyNode', [], text('{0} (nothing answers there)', address)));
-  if (snapshot.maybeSentinels) {
+  if (snapshot.mayHaveSentinels) {
     const reason = text(
       'sentinels (no message from a sentinel was received on the channel {0})',
       '__sentinel__:hello',
@@ -151,7 +154,7 @@ export function findCheckGaps(snapshot: TopologySnapshot, rules: readonly Findin
       'whether clients write through the Service {0} (it leads to a replica)',
       joinFirstThreeNames(servicesWithUnknownUse),
     );
-    gaps.push({ input: 'members', reason, nodes: [], rules: [serviceMissesMasterRule.id] });
+    gaps.push({ input: 'members', reason, nodeIds: [], rules: [serviceMissesMasterRule.id] });
   }
   for (const input of Object.keys(INPUT_CHECKS) as (keyof typeof INPUT_CHECKS)[]) {
     const nodes = nodesLackingInput(input, snapshot);
@@ -169,7 +172,7 @@ export function findCheckGaps(snapshot: TopologySnapshot, rules: readonly Findin
 }
 
 /** The gaps in one line; undefined if there are none. */
-export function describeCheckGaps(gaps: readonly UncheckedInput[]): Text | undefined {
+export function describeUncheckedInputs(gaps: readonly UncheckedInput[]): Text | undefined {
   const reasons = groupBy(gaps, ({ reason }) => JSON.stringify(reason)).map(([{ reason }]) => reason);
   const joined = joinTexts(reasons, '; ');
   return joined && text('Not checked: {0}', joined);

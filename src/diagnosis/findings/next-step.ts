@@ -21,7 +21,7 @@ import { type ConditionalList, flattenConditionalList } from './define-rule';
 
 /** The `docker` command for a node's engine. */
 const dockerCommandFor = ({ evidence }: NodeSnapshot): readonly string[] =>
-  evidence?.client?.docker ?? ['docker'];
+  evidence?.cliAccess?.docker ?? ['docker'];
 
 /** The command that starts redis-cli where a node runs, or else on this machine. */
 function cliCommandFor(node: NodeSnapshot, ...execOptions: string[]): string[] {
@@ -39,14 +39,14 @@ const tlsOptions = ({ tls, evidence }: NodeSnapshot): string[] =>
  * A shell line that sends a command to a node in the way that we reach it, and asks for the password if one is needed.
  */
 export function redisCliLineFor(node: NodeSnapshot, ...command: string[]): string {
-  const { client, access } = node.evidence ?? {};
-  const asksForPassword = client?.needsPassword === true || (access?.unnamed ?? 'open') !== 'open';
+  const { cliAccess: client, authRules: access } = node.evidence ?? {};
+  const asksForPassword = client?.needsPassword === true || (access?.defaultUserAccess ?? 'open') !== 'open';
   if (node.pod && client?.passwordInPod)
     return `${redisCliInPodLine(node.pod, node, [redisCliNameOf(node)])} ${shellCommandLine(...command)}`;
   const hostArgs = hasContainerOrPod(node) ? [] : ['-h', hostOf(node) ?? node.name];
   return shellCommandLine(
     ...cliCommandFor(node, ...(asksForPassword ? ['-it'] : [])),
-    ...(client?.options ?? [...hostArgs, '-p', String(node.port), ...tlsOptions(node)]),
+    ...(client?.redisCliOptions ?? [...hostArgs, '-p', String(node.port), ...tlsOptions(node)]),
     ...(asksForPassword ? ['--askpass'] : []),
     ...command,
   );
@@ -91,7 +91,7 @@ function handshakeOptions(link: NodeLink): string[] | undefined {
 
 /** Advice for a link that is down although `findLinkMismatch` finds no mismatch. */
 export function adviseOnUnexplainedLink(link: NodeLink): Text {
-  const { from, to, dialed } = link;
+  const { from, to, dialedAddress: dialed } = link;
   const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
   const tls = handshakeOptions(link) ?? tlsOptions(to);
   const pingCommandLine = shellCommandLine(
@@ -124,7 +124,7 @@ const wereAllSettingsRead = (node: NodeSnapshot): boolean =>
  * another server.
  */
 function dialedListener(link: NodeLink): LinkListener | undefined {
-  const { to, dialed } = link;
+  const { to, dialedAddress: dialed } = link;
   return dialed && isHostOfNode(to, dialed.host) && wereAllSettingsRead(to)
     ? linkTargetListenersOf(link).find(({ port }) => port === dialed.port)
     : undefined;
@@ -138,7 +138,7 @@ const hasCleanLog = ({ kind, from: { evidence } }: NodeLink): boolean =>
 
 /** The settings may be right, while a connection from before their change is still not logged in. */
 const hasRecentLoginErrors = ({ evidence }: NodeSnapshot): boolean =>
-  Object.keys(evidence?.newErrors ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
+  Object.keys(evidence?.newErrorCounts ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
 
 /**
  * The causes that cannot explain why a link is down. It is not enough that `findLinkMismatch` finds no mismatch,

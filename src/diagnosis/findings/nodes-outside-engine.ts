@@ -40,6 +40,6 @@ export function withholdRepairIfMasterOutsideEngine(
       advice,
       text('Only if it has stopped for good, promote a replica with {0}.', userActionTitle('failover')),
     ),
-    withheld: remedy,
+    repairOnRequest: remedy,
   };
 }

@@ -3,8 +3,9 @@ import { shardsIn } from '../roles';
 
 // Rules for setups that work at present, but would make a failover fail or leave a node behind.
 
-export const isMasterOrPromotable = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.priority !== 0);
+export const isMasterOrPromotable = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' &&
+  (pollResult.replication.role === 'master' || pollResult.replication.priority !== 0);
 
 /** Each data node with every other node of its shard that it may have to replicate. */
 export const possibleReplicationLinks = (

@@ -5,9 +5,9 @@ import { containerStatusOf, processFactsOf } from '../../core/model/sources';
 export const isInRestartLoop = (node: NodeSnapshot): boolean =>
   containerStatusOf(node)?.state === 'restarting' ||
   ((processFactsOf(node)?.restartCount ?? 0) >= 3 &&
-    ('server' in node.answer
-      ? (node.answer.server.uptimeSeconds ?? Infinity) < 30
-      : isNotListening(node.answer)));
+    ('server' in node.pollResult
+      ? (node.pollResult.server.uptimeSeconds ?? Infinity) < 30
+      : isNotListening(node.pollResult)));
 
-export const isNotListening = (answer: NodeSnapshot['answer']): boolean =>
-  answer.kind === 'unreachable' && (answer.reason === 'refused' || answer.reason === 'route');
+export const isNotListening = (pollResult: NodeSnapshot['pollResult']): boolean =>
+  pollResult.kind === 'unreachable' && (pollResult.reason === 'refused' || pollResult.reason === 'route');

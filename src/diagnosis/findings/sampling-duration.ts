@@ -15,7 +15,7 @@ export function requiredSamplingDurationMs(
   findings: readonly Finding[],
 ): number {
   const samplingDurations = rootCausesIn(findings).map(
-    ({ rule }) => ALL_RULES.find(({ id }) => id === rule)?.settleMs ?? 0,
+    ({ rule }) => ALL_RULES.find(({ id }) => id === rule)?.waitToClearMs ?? 0,
   );
   return Math.max(
     isCatchingUp(firstSample, latestSample) ? REPLICA_LAG_TOLERANCE_MS + 1000 : 0,
@@ -33,7 +33,7 @@ function isCatchingUp(firstSample: TopologySnapshot, latestSample: TopologySnaps
   );
   return replicasIn(latestSample).some(
     ({ node, replication }) =>
-      replication.link === 'up' &&
+      replication.linkStatus === 'up' &&
       replication.offset < (targetOffsets.get(node.id) ?? 0) &&
       sustainedLagBytes(node, latestSample) === undefined,
   );

@@ -11,7 +11,7 @@ import { diagnoseTopology } from './diagnose';
 
 export interface TopologyVerification {
   readonly checks: readonly ReadinessCheck[];
-  readonly conditions: readonly FailoverCondition[];
+  readonly failoverConditions: readonly FailoverCondition[];
 }
 
 /**
@@ -39,7 +39,7 @@ export async function verifyAndDiagnose(
     const what = text('The restore or import of "{0}" has not finished', restore.source);
     readinessChecks.push({ what, outcome: 'failed', evidence: [] });
   }
-  const { conditions = [], findings = [] } =
+  const { failoverConditions: conditions = [], findings = [] } =
     topology.shape === 'replication'
       ? {}
       : await app.monitor
@@ -48,7 +48,7 @@ export async function verifyAndDiagnose(
   // Something that the user chose to do without, such as replicas, has no finding and fails no check.
   const violations = findings.filter(
     ({ id, rule }) =>
-      rule === 'stranded-keys' || conditions.some((condition) => condition.findings.includes(id)),
+      rule === 'stranded-keys' || conditions.some((condition) => condition.findingIds.includes(id)),
   );
   const checks = [...readinessChecks, ...violations.map(findingToFailedCheck)];
   const failedChecks = checks.filter((check) => check.outcome === 'failed');
@@ -56,7 +56,7 @@ export async function verifyAndDiagnose(
   const result = summarizeChecks(checks, failedChecks);
   const what = allowWrites ? result : text('{0}. {1}', result, text('Writes were not checked.'));
   app.activity.addEvent(topology.id, { severity, what, nodes: [] });
-  return { checks, conditions };
+  return { checks, failoverConditions: conditions };
 }
 
 function summarizeChecks(checks: readonly ReadinessCheck[], failedChecks: readonly ReadinessCheck[]): Text {

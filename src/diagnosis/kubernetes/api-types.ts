@@ -1,6 +1,6 @@
 // The fields of Kubernetes objects (core/v1) that we read.
 
-type Labels = Readonly<Record<string, string>>;
+type KubernetesLabels = Readonly<Record<string, string>>;
 
 export interface KubernetesContainer {
   readonly name: string;
@@ -59,7 +59,7 @@ export interface KubernetesPod {
   readonly metadata: {
     readonly name: string;
     readonly uid: string;
-    readonly labels?: Labels;
+    readonly labels?: KubernetesLabels;
     readonly deletionTimestamp?: string;
     readonly ownerReferences?: readonly { readonly kind: string; readonly name: string }[];
   };
@@ -92,9 +92,9 @@ export interface KubernetesPod {
 }
 
 export interface KubernetesService {
-  readonly metadata: { readonly name: string; readonly labels?: Labels };
+  readonly metadata: { readonly name: string; readonly labels?: KubernetesLabels };
   readonly spec: {
-    readonly selector?: Labels;
+    readonly selector?: KubernetesLabels;
     readonly publishNotReadyAddresses?: boolean;
     readonly clusterIP?: string;
     readonly ports?: readonly { readonly port: number; readonly targetPort?: number | string }[];
@@ -115,8 +115,8 @@ export interface EncodedKubernetesSecret {
 /** The pods and Services of a namespace at one moment. */
 export interface NamespaceListing {
   readonly namespace: string;
-  /** `kubectl` with the options that select the context and the namespace. */
-  readonly kubectl: readonly string[];
+  /** `kubectlCommand` with the options that select the context and the namespace. */
+  readonly kubectlCommand: readonly string[];
   readonly pods: readonly KubernetesPod[];
   readonly services: readonly KubernetesService[];
 }

@@ -15,11 +15,11 @@ export interface PodServerCandidate {
   readonly servicePorts: readonly number[];
   readonly isSentinel: boolean;
   /** Whether it counts as a server even if it has never answered. A client may use a server's image. */
-  readonly isCertain: boolean;
+  readonly isCertainlyServer: boolean;
   /** Equal for pods that were deployed as one topology. */
   readonly deploymentKey: string;
   /** The name of its StatefulSet or Deployment, or its own. */
-  readonly workload: string;
+  readonly workloadName: string;
   readonly pod: PodFacts;
   readonly apiPod: KubernetesPod;
   readonly container: KubernetesContainer;
@@ -68,7 +68,7 @@ function guessedPort(container: KubernetesContainer): number {
   return Number(configuredPort) || (seemsSentinel(container) ? SENTINEL_PORT : DATA_PORT);
 }
 
-type PodListener = Pick<PodServerCandidate, 'container' | 'port' | 'isSentinel' | 'isCertain'>;
+type PodListener = Pick<PodServerCandidate, 'container' | 'port' | 'isSentinel' | 'isCertainlyServer'>;
 
 /** The ports of a pod on which servers may listen, data nodes first. */
 function listenersIn({ spec, metadata, status }: KubernetesPod): PodListener[] {
@@ -82,7 +82,7 @@ function listenersIn({ spec, metadata, status }: KubernetesPod): PodListener[] {
     (one) => !TOOL_NAME_PATTERN.test(imageName(one)),
   );
   const declaredListeners = containers.flatMap((container) =>
-    declaredPorts(container).map((port, i) => ({ container, port, isCertain: i === 0 })),
+    declaredPorts(container).map((port, i) => ({ container, port, isCertainlyServer: i === 0 })),
   );
   const guessedListeners = containers
     .filter(
@@ -92,7 +92,7 @@ function listenersIn({ spec, metadata, status }: KubernetesPod): PodListener[] {
     .map((container) => ({
       container,
       port: guessedPort(container),
-      isCertain:
+      isCertainlyServer:
         startsServer(container) || (containerCommandOf(container) === '' && declaredListeners.length === 0),
     }));
   // Sidecars use the server's image too, and some charts declare both ports on both containers.
@@ -150,7 +150,7 @@ export function serverCandidatesIn(listing: NamespaceListing): PodServerCandidat
             [port, portName].includes(servicePort.targetPort ?? servicePort.port) ? servicePort.port : [],
           ),
         deploymentKey: deploymentKeyOf(object),
-        workload: workloadOf(object),
+        workloadName: workloadOf(object),
         pod: toPodFacts(object, container, listing, serverPods),
         apiPod: object,
       };

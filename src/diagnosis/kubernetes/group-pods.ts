@@ -1,29 +1,29 @@
 import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
-import { type PeerReport, peerReportsIn } from '../../core/model/answers/peer-reports';
 import { withoutNamespace } from '../../core/model/observed/pod-facts';
-import type { NodeAnswer } from '../../core/model/snapshot';
+import { type PeerReport, peerReportsIn } from '../../core/model/poll-results/peer-reports';
+import type { PollResult } from '../../core/model/snapshot';
 import { distinctBy } from '../../core/model/util/collections';
 import { groupServers, type MissingPeer, type ServerGroup } from '../discovery/grouping/group-servers';
 import {
   type AddressObservation,
-  kindOfAnswer,
-  type LiveAnswer,
+  type NodeReply,
   serverIdsIn,
+  serverKindOfReply,
 } from '../discovery/grouping/server-observation';
 import type { NamespaceListing } from './api-types';
 import { isCandidateAt, type PodServerCandidate } from './candidates';
 
 export interface QueriedPodServer {
   readonly candidate: PodServerCandidate;
-  readonly answer: NodeAnswer;
-  readonly lastAnswer: LiveAnswer | undefined;
+  readonly pollResult: PollResult;
+  readonly lastReply: NodeReply | undefined;
   readonly usesTls: boolean;
   /** The sentinels that publish hello messages through this server. */
   readonly sentinelHellos?: readonly PeerReport[] | undefined;
 }
 
-export const peerReportsOfPod = ({ answer, sentinelHellos = [] }: QueriedPodServer): PeerReport[] => [
-  ...peerReportsIn(answer),
+export const peerReportsOfPod = ({ pollResult, sentinelHellos = [] }: QueriedPodServer): PeerReport[] => [
+  ...peerReportsIn(pollResult),
   ...sentinelHellos,
 ];
 
@@ -40,23 +40,23 @@ export function groupPodServers(
     (report) => `${report.ip}:${report.port}`,
   );
   const hasServer = (deploymentKey: string): boolean =>
-    queriedServers.some(
-      ({ candidate, lastAnswer }) => lastAnswer && candidate.deploymentKey === deploymentKey,
-    );
+    queriedServers.some(({ candidate, lastReply }) => lastReply && candidate.deploymentKey === deploymentKey);
   const observations = queriedServers
     .filter(
-      ({ candidate: { isCertain, name, pod, deploymentKey }, answer, lastAnswer }) =>
-        lastAnswer ??
-        (isCertain || answer.kind === 'notAsked' || (name === pod.name && hasServer(deploymentKey))),
+      ({ candidate: { isCertainlyServer: isCertain, name, pod, deploymentKey }, pollResult, lastReply }) =>
+        lastReply ??
+        (isCertain || pollResult.kind === 'notAsked' || (name === pod.name && hasServer(deploymentKey))),
     )
     .map((one) => toPodObservation(one, reports));
   return groupServers(attachOrphanedSentinels(observations)).map((group) => ({
     ...group,
     members: [
       ...group.members,
-      ...group.missing.filter((peer) => !isDeletedPod(peer, listing, reports)).map(toExternalObservation),
+      ...group.missingPeers
+        .filter((peer) => !isDeletedPod(peer, listing, reports))
+        .map(toExternalObservation),
     ],
-    addresses: currentAddressesOf(group, observations),
+    addressesByMember: currentAddressesOf(group, observations),
   }));
 }
 
@@ -64,25 +64,25 @@ function toPodObservation(
   queriedServer: QueriedPodServer,
   reports: readonly PeerReport[],
 ): AddressObservation {
-  const { candidate, answer, lastAnswer, sentinelHellos } = queriedServer;
+  const { candidate, pollResult, lastReply, sentinelHellos } = queriedServer;
   const { name, port, pod, deploymentKey, isSentinel } = candidate;
-  const liveAnswer = 'server' in answer ? answer : undefined;
-  const monitorsSeveralMasters = lastAnswer?.kind === 'sentinel' && lastAnswer.views.length > 1;
+  const currentReply = 'server' in pollResult ? pollResult : undefined;
+  const monitorsSeveralMasters = lastReply?.kind === 'sentinel' && lastReply.masterViews.length > 1;
   return {
     id: name,
     name,
     port,
     pod,
-    answer,
-    liveAnswer,
-    lastAnswer,
+    pollResult,
+    currentReply,
+    lastReply,
     isSeed: true,
     lastTopologyId: undefined,
     ...(sentinelHellos && { sentinelHellos }),
     ...(queriedServer.usesTls && { tls: 'server' }),
     address: { host: pod.ip ?? pod.name, port },
-    kind: lastAnswer ? kindOfAnswer(lastAnswer) : isSentinel ? 'sentinel' : 'data',
-    ids: liveAnswer ? serverIdsIn(liveAnswer) : [],
+    kind: lastReply ? serverKindOfReply(lastReply) : isSentinel ? 'sentinel' : 'data',
+    ids: currentReply ? serverIdsIn(currentReply) : [],
     addresses: [
       ...(pod.ip ? [`${pod.ip}:${port}`] : []),
       ...reports.flatMap((report) =>
@@ -100,7 +100,7 @@ function toPodObservation(
 function attachOrphanedSentinels(observations: readonly AddressObservation[]): readonly AddressObservation[] {
   const groups = groupServers(observations);
   const [orphanedSentinels, ...moreOrphaned] = groups.filter(
-    ({ members, missing }) =>
+    ({ members, missingPeers: missing }) =>
       members.every(({ kind }) => kind === 'sentinel') && missing.every(({ gone }) => gone),
   );
   const [unmonitoredGroup, ...moreUnmonitored] = groups.filter(({ members }) =>
@@ -118,14 +118,16 @@ function attachOrphanedSentinels(observations: readonly AddressObservation[]): r
 function currentAddressesOf(
   group: ServerGroup<AddressObservation>,
   observations: readonly AddressObservation[],
-): ServerGroup['addresses'] {
+): ServerGroup['addressesByMember'] {
   return new Map(
     group.members.map((member) => {
       const belongsToOtherPod = (address: string): boolean =>
         observations.some(({ id, addresses }) => id !== member.id && addresses.includes(address));
       return [
         member,
-        new Set([...(group.addresses.get(member) ?? [])].filter((address) => !belongsToOtherPod(address))),
+        new Set(
+          [...(group.addressesByMember.get(member) ?? [])].filter((address) => !belongsToOtherPod(address)),
+        ),
       ];
     }),
   );
@@ -158,12 +160,12 @@ function toExternalObservation({ ip, port, kind }: MissingPeer): AddressObservat
     name,
     port,
     kind,
-    liveAnswer: undefined,
+    currentReply: undefined,
     ids: [],
     lastTopologyId: undefined,
     isSeed: false,
     address: { host: ip, port },
-    answer: { kind: 'notAsked', reason: 'noPod' },
+    pollResult: { kind: 'notAsked', reason: 'noPod' },
     addresses: [name],
   };
 }

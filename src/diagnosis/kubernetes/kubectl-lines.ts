@@ -20,7 +20,7 @@ export function redisCliInPodLine(
   client: readonly string[],
   readsInput = false,
 ): string {
-  const { options = [], needsPassword, passwordInPod } = evidence?.client ?? {};
+  const { redisCliOptions: options = [], needsPassword, passwordInPod } = evidence?.cliAccess ?? {};
   const args = [...client, ...options];
   if (passwordInPod)
     return `${kubectlExecLine(pod, readsInput)} ${shellCommandLine('sh', '-c', `REDISCLI_AUTH=${passwordInPod} exec "$@"`, 'sh', ...args)}`;
@@ -36,7 +36,7 @@ export function redisCliInPodLine(
  */
 export function passwordFromPodLine(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
   for (const { pod, evidence } of masters) {
-    const passwordExpression = evidence?.client?.passwordInPod;
+    const passwordExpression = evidence?.cliAccess?.passwordInPod;
     if (pod && passwordExpression)
       return `${variable}=$(${kubectlExecLine(pod)} ${shellCommandLine('sh', '-c', `printf %s ${passwordExpression}`)})`;
   }

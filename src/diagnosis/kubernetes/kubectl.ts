@@ -6,10 +6,10 @@ import { text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
 
 /** The cluster has understood a request, and does not allow it. */
-export class KubernetesForbidden extends Failure {}
+export class KubernetesForbiddenFailure extends Failure {}
 
 /** The user has to log in, or did not finish doing so. */
-export class KubernetesLoginNeeded extends Failure {}
+export class KubernetesLoginNeededFailure extends Failure {}
 
 const LOGIN_NEEDED_PATTERN =
   /Unauthorized|must be logged in|getting credentials|provide credentials|(token|certificate) has expired|open the following|to sign in|visit the following/i;
@@ -25,7 +25,7 @@ export function kubernetesFailure(errorOutput: string): Failure {
       next: text('Install kubectl, and make sure that it is on the PATH.'),
     });
   if (LOGIN_NEEDED_PATTERN.test(errorOutput))
-    return new KubernetesLoginNeeded(
+    return new KubernetesLoginNeededFailure(
       text('You are not logged in to the Kubernetes cluster, or your login has expired'),
       {
         why,
@@ -33,7 +33,7 @@ export function kubernetesFailure(errorOutput: string): Failure {
       },
     );
   if (/forbidden/i.test(errorOutput))
-    return new KubernetesForbidden(text('You lack a permission in Kubernetes'), {
+    return new KubernetesForbiddenFailure(text('You lack a permission in Kubernetes'), {
       why,
       next: text('Ask for the Role that the manual lists under “Kubernetes”.'),
     });
@@ -48,7 +48,7 @@ export function kubernetesFailure(errorOutput: string): Failure {
   });
 }
 
-export const noReplyMessage = (timeoutMs: number): string => `no reply within ${timeoutMs / 1000} s`;
+export const noReplyWithinMessage = (timeoutMs: number): string => `no reply within ${timeoutMs / 1000} s`;
 
 /**
  * Runs the user's kubectl to its end.
@@ -68,7 +68,9 @@ export async function runKubectl(
   kubectl.stop();
   if (exitCode === 0) return Buffer.concat(chunks).toString();
   throw kubernetesFailure(
-    exitCode === undefined ? `${kubectl.errorOutput}\n${noReplyMessage(timeoutMs)}` : kubectl.errorOutput,
+    exitCode === undefined
+      ? `${kubectl.errorOutput}\n${noReplyWithinMessage(timeoutMs)}`
+      : kubectl.errorOutput,
   );
 }
 
@@ -138,7 +140,7 @@ export class RunningKubectl {
     if (line !== undefined) return line;
     this.stop();
     throw kubernetesFailure(
-      signal.aborted ? `${this.errorOutput}\n${noReplyMessage(timeoutMs)}` : this.errorOutput,
+      signal.aborted ? `${this.errorOutput}\n${noReplyWithinMessage(timeoutMs)}` : this.errorOutput,
     );
   }
 

@@ -6,15 +6,15 @@ import { getOrCreate } from '../../core/model/util/collections';
 import { parseJson } from '../../core/model/util/json';
 import type { EncodedKubernetesSecret } from './api-types';
 import {
-  KubernetesLoginNeeded,
+  KubernetesLoginNeededFailure,
   type KubeTarget,
   kubernetesFailure,
-  noReplyMessage,
+  noReplyWithinMessage,
   RunningKubectl,
   runKubectl,
 } from './kubectl';
 import { openPodSocket, PortForward } from './pod-socket';
-import { type KubeClusterAccess, KubectlProxy, readKubeClusterAccess } from './proxy';
+import { type KubeApiServerSettings, KubectlProxy, readKubeApiServerSettings } from './proxy';
 
 export interface KubernetesSecret {
   readonly data: Readonly<Record<string, string>>;
@@ -26,7 +26,7 @@ export interface KubernetesSecret {
 const POD_UNAVAILABLE_PATTERN = /not found|does not exist|have a host assigned|not running/i;
 
 /** Reads one namespace with the user's kubectl, so that every way of logging in works. It cannot change anything. */
-export class NamespaceClient {
+export class KubeNamespaceClient {
   /** The options that select the context and the namespace. */
   readonly kubectlOptions: readonly string[];
   readonly #basePath: string;
@@ -35,7 +35,7 @@ export class NamespaceClient {
   readonly #forwards = new Map<string, PortForward>();
   #proxy: Promise<KubectlProxy | undefined> | undefined;
   #refusesWebSockets = false;
-  #clusterAccess: Promise<KubeClusterAccess> | undefined;
+  #clusterAccess: Promise<KubeApiServerSettings> | undefined;
   /** The kubectl of a request that has no reply yet. */
   #pendingKubectl: RunningKubectl | undefined;
 
@@ -51,21 +51,21 @@ export class NamespaceClient {
   }
 
   /** @throws Failure */
-  getClusterAccess(): Promise<KubeClusterAccess> {
-    this.#clusterAccess ??= readKubeClusterAccess(this.target.context);
+  getApiServerSettings(): Promise<KubeApiServerSettings> {
+    this.#clusterAccess ??= readKubeApiServerSettings(this.target.context);
     return this.#clusterAccess;
   }
 
   /** @throws Failure, Cancelled */
   async read(path: string): Promise<string> {
-    const { timeoutMs, hasLoginPlugin } = await this.getClusterAccess();
+    const { timeoutMs, hasLoginPlugin } = await this.getApiServerSettings();
     const lines: string[] = [];
     const signal = AbortSignal.timeout(timeoutMs);
     await this.streamLines(path, signal, (line) => lines.push(line));
     if (signal.aborted) {
       const messages = [
         this.loginPrompt,
-        noReplyMessage(timeoutMs),
+        noReplyWithinMessage(timeoutMs),
         ...(hasLoginPlugin ? ['while getting credentials'] : []),
       ];
       throw kubernetesFailure(messages.join('\n'));
@@ -100,13 +100,16 @@ export class NamespaceClient {
 
   /** Connects to a port on a pod's loopback address. @throws Failure, Error */
   async connect({ name, uid }: PodFacts, port: number): Promise<Duplex> {
-    const { isBehindProxy, timeoutMs } = await this.getClusterAccess();
+    const { isBehindProxy, timeoutMs } = await this.getApiServerSettings();
     const proxy = await this.#startProxy();
     if (proxy && !isBehindProxy && !this.#refusesWebSockets) {
       try {
         return await openPodSocket(proxy, `${this.#basePath}/pods/${name}/portforward?ports=${port}`);
       } catch (error) {
-        if (error instanceof KubernetesLoginNeeded || POD_UNAVAILABLE_PATTERN.test(errorMessage(error)))
+        if (
+          error instanceof KubernetesLoginNeededFailure ||
+          POD_UNAVAILABLE_PATTERN.test(errorMessage(error))
+        )
           throw error;
         // A WebSocket needs the verb `get`, where many Roles have only `create`, and some gateways pass none.
         this.#refusesWebSockets = true;
@@ -127,7 +130,7 @@ export class NamespaceClient {
   async readSecret(name: string): Promise<KubernetesSecret> {
     const reply = await runKubectl(
       await this.#rawRequestArgs(`secrets/${name}`),
-      (await this.getClusterAccess()).timeoutMs,
+      (await this.getApiServerSettings()).timeoutMs,
     );
     return decodeSecret((parseJson(reply) ?? {}) as EncodedKubernetesSecret);
   }
@@ -151,12 +154,12 @@ export class NamespaceClient {
   }
 
   async #rawRequestArgs(resource: string): Promise<string[]> {
-    const { path, rootOptions } = await this.getClusterAccess();
+    const { basePath: path, rootUrlOptions: rootOptions } = await this.getApiServerSettings();
     return [...this.kubectlOptions, ...rootOptions, 'get', '--raw', `${path}${this.#basePath}/${resource}`];
   }
 
   async #startProxy(): Promise<KubectlProxy | undefined> {
-    const access = await this.getClusterAccess();
+    const access = await this.getApiServerSettings();
     if (this.#closeController.signal.aborted) throw new Cancelled();
     this.#proxy ??= KubectlProxy.start(this.kubectlOptions, this.target.namespace, access);
     return this.#proxy;

@@ -3,7 +3,7 @@ import type { Log } from '../../core/model/log';
 import { parseJson } from '../../core/model/util/json';
 import type { KubernetesPod, KubernetesService, NamespaceListing } from './api-types';
 import { kubernetesFailure } from './kubectl';
-import type { NamespaceClient } from './namespace-client';
+import type { KubeNamespaceClient } from './namespace-client';
 
 /** How old a list may be while changes are being watched, and otherwise. Services are not watched. */
 const MAX_LIST_AGE_MS = { watched: 30_000, unwatched: 3000 };
@@ -14,7 +14,7 @@ interface ApiList<Item> {
 }
 
 /** The pods and Services of a namespace, kept current. */
-export class PodList {
+export class NamespaceListingCache {
   #listing: NamespaceListing | undefined;
   #listedAt = Number.NEGATIVE_INFINITY;
   #watchController: AbortController | undefined;
@@ -22,7 +22,7 @@ export class PodList {
   #isWatchPermitted = true;
 
   constructor(
-    private readonly client: NamespaceClient,
+    private readonly client: KubeNamespaceClient,
     private readonly log: Log,
   ) {}
 
@@ -46,7 +46,12 @@ export class PodList {
     this.#listedAt = now;
     this.#resourceVersion = pods.metadata.resourceVersion;
     const kubectl = ['kubectl', ...kubectlOptions];
-    this.#listing = { namespace: target.namespace, kubectl, pods: pods.items, services: services.items };
+    this.#listing = {
+      namespace: target.namespace,
+      kubectlCommand: kubectl,
+      pods: pods.items,
+      services: services.items,
+    };
     return this.#listing;
   }
 

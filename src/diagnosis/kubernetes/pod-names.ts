@@ -43,8 +43,8 @@ export function whyPodNameUnresolved(host: string, pod: PodFacts): Text | undefi
 const MAX_NEW_POD_UPTIME_SECONDS = 60;
 
 /** Whether a failed lookup of a pod's name may be from the time before that pod was there. */
-export const mayLookupPredatePod = (host: string, { pod, answer }: NodeSnapshot): boolean =>
+export const mayLookupPredatePod = (host: string, { pod, pollResult }: NodeSnapshot): boolean =>
   pod !== undefined &&
   whyPodNameUnresolved(host, pod) === undefined &&
-  'server' in answer &&
-  (answer.server.uptimeSeconds ?? 0) < MAX_NEW_POD_UPTIME_SECONDS;
+  'server' in pollResult &&
+  (pollResult.server.uptimeSeconds ?? 0) < MAX_NEW_POD_UPTIME_SECONDS;

@@ -1,18 +1,18 @@
-import type { PeerReport } from '../../core/model/answers/peer-reports';
 import { errorMessage } from '../../core/model/failure';
 import { shortPodStatus } from '../../core/model/observed/pod-facts';
+import type { PeerReport } from '../../core/model/poll-results/peer-reports';
 import type { Login } from '../../core/model/secrets';
-import type { NodeAnswer, NotAskedReason } from '../../core/model/snapshot';
+import type { NotAskedReason, PollResult } from '../../core/model/snapshot';
 import { refusesOurPassword } from '../../core/model/topology';
-import { mergeWithPreviousAnswer } from '../../core/monitor/polling';
+import { mergeWithPreviousPollResult } from '../../core/monitor/polling';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { queryNode } from '../../core/redis/queries/query-node';
 import { timeLimits } from '../../core/time-limits';
-import type { LiveAnswer } from '../discovery/grouping/server-observation';
+import type { NodeReply } from '../discovery/grouping/server-observation';
 import type { PodServerCandidate } from './candidates';
 import type { QueriedPodServer } from './group-pods';
-import type { NamespaceClient } from './namespace-client';
+import type { KubeNamespaceClient } from './namespace-client';
 import {
   findPodCertificates,
   findPodPasswords,
@@ -41,16 +41,16 @@ interface PodCredentials {
 /** How long to wait before querying a port again that has rejected our login, or that may not be a server. */
 const RETRY_DELAY_MS = 15_000;
 
-const notAskedAnswer = (reason: NotAskedReason, cause: string): NodeAnswer => ({
+const notAskedPollResult = (reason: NotAskedReason, cause: string): PollResult => ({
   kind: 'notAsked',
   reason,
   cause,
 });
 
 /** One port of one pod, and the connection to it. A pod that replaces it gets another route. */
-export class PodRoute implements QueriedPodServer {
-  answer: NodeAnswer = { kind: 'pending' };
-  lastAnswer: LiveAnswer | undefined;
+export class PolledPodServer implements QueriedPodServer {
+  pollResult: PollResult = { kind: 'pending' };
+  lastReply: NodeReply | undefined;
   sentinelHellos: readonly PeerReport[] | undefined;
   target: ServerTarget;
   connection: NodeConnection;
@@ -63,7 +63,7 @@ export class PodRoute implements QueriedPodServer {
 
   constructor(
     public candidate: PodServerCandidate,
-    private readonly client: NamespaceClient,
+    private readonly client: KubeNamespaceClient,
     private readonly readSecrets: PodSecretsReader,
     private readonly now: () => number,
   ) {
@@ -83,28 +83,28 @@ export class PodRoute implements QueriedPodServer {
 
   /** Never rejects. */
   async query(): Promise<void> {
-    const { pod, isCertain } = this.candidate;
+    const { pod, isCertainlyServer: isCertain } = this.candidate;
     if (pod.state !== 'running') {
-      this.answer = mergeWithPreviousAnswer(
+      this.pollResult = mergeWithPreviousPollResult(
         { kind: 'unreachable', since: this.now(), reason: 'refused', cause: shortPodStatus(pod) },
-        this.answer,
+        this.pollResult,
       );
       this.#nextQueryAt = 0;
       return;
     }
     if (this.now() < this.#nextQueryAt) return;
     this.#tunnelError = undefined;
-    const answer = await this.#retryWithCredentials(
-      mergeWithPreviousAnswer(await this.#queryOver(this.connection), this.answer),
+    const pollResult = await this.#retryWithCredentials(
+      mergeWithPreviousPollResult(await this.#queryOver(this.connection), this.pollResult),
     );
     // A pod that is being deleted is gone before the list says so.
     const isTunnelProblem = this.#tunnelError && !pod.isTerminating && !/not found/.test(this.#tunnelError);
-    this.answer =
-      answer.kind === 'unreachable' && isTunnelProblem
-        ? notAskedAnswer('outOfReach', this.#tunnelError ?? '')
-        : answer;
-    if ('server' in answer) this.lastAnswer = answer;
-    else if (this.answer.kind === 'notAsked' || !(isCertain || this.lastAnswer))
+    this.pollResult =
+      pollResult.kind === 'unreachable' && isTunnelProblem
+        ? notAskedPollResult('outOfReach', this.#tunnelError ?? '')
+        : pollResult;
+    if ('server' in pollResult) this.lastReply = pollResult;
+    else if (this.pollResult.kind === 'notAsked' || !(isCertain || this.lastReply))
       this.#nextQueryAt = this.now() + RETRY_DELAY_MS;
   }
 
@@ -114,42 +114,45 @@ export class PodRoute implements QueriedPodServer {
     this.client.stopPortForward(this.candidate.pod, this.candidate.port);
   }
 
-  #queryOver(connection: NodeConnection): Promise<NodeAnswer> {
+  #queryOver(connection: NodeConnection): Promise<PollResult> {
     return queryNode(connection, { kind: 'unknown' }, this.now, timeLimits.reply);
   }
 
   /** Retries a refused query with credentials: first the certificates of the pod, then each of its passwords. */
-  async #retryWithCredentials(firstAnswer: NodeAnswer): Promise<NodeAnswer> {
+  async #retryWithCredentials(firstPollResult: PollResult): Promise<PollResult> {
     const { apiPod, container } = this.candidate;
-    let answer = firstAnswer;
-    if (answer.kind !== 'unreachable' || this.#tunnelError) return answer;
+    let pollResult = firstPollResult;
+    if (pollResult.kind !== 'unreachable' || this.#tunnelError) return pollResult;
     const tlsSecretNames = tlsSecretNamesOf(apiPod, container);
     // A TLS server hangs up on a plain command.
-    const mayNeedTls = answer.reason === 'trust' || (answer.reason === 'route' && !this.lastAnswer);
+    const mayNeedTls = pollResult.reason === 'trust' || (pollResult.reason === 'route' && !this.lastReply);
     if (mayNeedTls && tlsSecretNames.length > 0) {
-      if (!this.readSecrets) return notAskedAnswer('noConsent', 'it seems to require TLS');
+      if (!this.readSecrets) return notAskedPollResult('noConsent', 'it seems to require TLS');
       const { secrets, problem = 'its Secrets have no certificate' } = await this.readSecrets(tlsSecretNames);
       const tls = findPodCertificates(apiPod, container, secrets);
-      if (!tls) return notAskedAnswer('untrusted', problem);
+      if (!tls) return notAskedPollResult('untrusted', problem);
       // The pod's certificate may not be valid for client authentication, so we also try without a client certificate.
-      answer = await this.#tryCredentials([
+      pollResult = await this.#tryCredentials([
         { tls },
-        { tls: { ...tls, clientCertificate: undefined, options: tls.options.slice(0, 3) } },
+        { tls: { ...tls, clientCertificate: undefined, redisCliOptions: tls.redisCliOptions.slice(0, 3) } },
       ]);
-      if (answer.kind === 'unreachable' && answer.reason === 'trust')
-        return notAskedAnswer('untrusted', answer.cause);
+      if (pollResult.kind === 'unreachable' && pollResult.reason === 'trust')
+        return notAskedPollResult('untrusted', pollResult.cause);
     }
-    if (answer.kind !== 'unreachable' || !refusesOurPassword({ answer })) return answer;
+    if (pollResult.kind !== 'unreachable' || !refusesOurPassword({ pollResult })) return pollResult;
     const secretsResult = await this.readSecrets?.(passwordSecretNamesOf(apiPod, container));
     const logins = [
       ...(this.#userLogin ? [this.#userLogin] : []),
       ...(secretsResult ? findPodPasswords(apiPod, container, secretsResult.secrets) : []),
     ];
     if (logins.length === 0)
-      return notAskedAnswer(secretsResult ? 'noLogin' : 'noConsent', secretsResult?.problem ?? answer.cause);
+      return notAskedPollResult(
+        secretsResult ? 'noLogin' : 'noConsent',
+        secretsResult?.problem ?? pollResult.cause,
+      );
     const { tls } = this.#credentials;
-    answer = await this.#tryCredentials(logins.map((login) => ({ tls, login })));
-    if (answer.kind !== 'unreachable' || !refusesOurPassword({ answer })) return answer;
+    pollResult = await this.#tryCredentials(logins.map((login) => ({ tls, login })));
+    if (pollResult.kind !== 'unreachable' || !refusesOurPassword({ pollResult })) return pollResult;
     const { startedAt = Number.POSITIVE_INFINITY } = this.candidate.pod;
     const changedSecret = [...(secretsResult?.changedAt ?? [])].find(
       ([, changedAt]) => changedAt > startedAt,
@@ -157,19 +160,19 @@ export class PodRoute implements QueriedPodServer {
     return {
       kind: 'notAsked',
       reason: 'noLogin',
-      cause: secretsResult?.problem ?? answer.cause,
+      cause: secretsResult?.problem ?? pollResult.cause,
       changedSecret,
     };
   }
 
   /** Keeps the first credentials that get further than the present ones. @returns their answer, or the last refusal */
-  async #tryCredentials(candidates: readonly PodCredentials[]): Promise<NodeAnswer> {
-    let answer: NodeAnswer = this.answer;
+  async #tryCredentials(candidates: readonly PodCredentials[]): Promise<PollResult> {
+    let pollResult: PollResult = this.pollResult;
     for (const credentials of candidates) {
       const target = this.#targetWith(credentials);
       const connection = new NodeConnection(target);
-      answer = await this.#queryOver(connection);
-      const gotFurther = 'server' in answer || (!credentials.login && refusesOurPassword({ answer }));
+      pollResult = await this.#queryOver(connection);
+      const gotFurther = 'server' in pollResult || (!credentials.login && refusesOurPassword({ pollResult }));
       (gotFurther && !this.#isClosed ? this.connection : connection).close();
       if (!gotFurther) continue;
       this.#credentials = credentials;
@@ -177,28 +180,28 @@ export class PodRoute implements QueriedPodServer {
       this.connection = connection;
       break;
     }
-    return answer;
+    return pollResult;
   }
 
   #targetWith({ login, tls }: PodCredentials): ServerTarget {
     const { name, pod, port } = this.candidate;
     return {
-      key: `${pod.uid} ${port}`,
+      routesKey: `${pod.uid} ${port}`,
       name,
       redisCliOptions: [
         '-p',
         String(port),
-        ...(tls?.options ?? []),
+        ...(tls?.redisCliOptions ?? []),
         ...(login?.user ? ['--user', login.user] : []),
       ],
-      passwordInPod: login?.inPod,
+      passwordInPod: login?.shellWordInPod,
       openTunnel: () =>
         this.client.connect(pod, port).catch((error: unknown) => {
           this.#tunnelError = errorMessage(error);
           throw error;
         }),
-      ...(login && { login: async () => login }),
-      ...(tls && { tls: async () => tls }),
+      ...(login && { readLogin: async () => login }),
+      ...(tls && { readTlsIdentity: async () => tls }),
     };
   }
 }

@@ -5,15 +5,20 @@ import { MAX_LOG_LINES } from '../../core/model/parse/parse-log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
 import { collectSentinelHellos } from '../../core/redis/sentinel-events';
-import { type AddressSurveyOptions, helloToPeerReport } from '../addresses/address-entry';
+import { type AddressPollerOptions, helloToPeerReport } from '../addresses/address-entry';
 import { toAddressTopology } from '../discovery/grouping/addressed-topology';
 import type { NamespaceListing } from './api-types';
 import { isCandidateAt, type PodServerCandidate, serverCandidatesIn } from './candidates';
 import { groupPodServers, peerReportsOfPod } from './group-pods';
-import { KubernetesLoginNeeded, kubernetesFailure, namespaceId, type WatchedNamespaceEntry } from './kubectl';
-import { type KubernetesSecret, NamespaceClient } from './namespace-client';
-import { PodList } from './pod-list';
-import { PodRoute, type PodSecretsReader } from './pod-route';
+import {
+  KubernetesLoginNeededFailure,
+  kubernetesFailure,
+  namespaceId,
+  type WatchedNamespaceEntry,
+} from './kubectl';
+import { KubeNamespaceClient, type KubernetesSecret } from './namespace-client';
+import { NamespaceListingCache } from './pod-list';
+import { type PodSecretsReader, PolledPodServer } from './pod-route';
 import { type LabelMatcher, parseLabelSelector } from './selector';
 
 /** How often to listen for sentinels that we do not know, to read a Secret, and to retry a cluster that has failed. */
@@ -28,11 +33,11 @@ export class PodSurvey {
   readonly name: string;
   /** Why the pods could not be listed the last time. */
   listError: Failure | undefined;
-  readonly #client: NamespaceClient;
-  readonly #podList: PodList;
+  readonly #client: KubeNamespaceClient;
+  readonly #podList: NamespaceListingCache;
   readonly #matchesSelector: LabelMatcher;
-  readonly #routes = new Map<string, PodRoute>();
-  readonly #pendingQueries = new Map<PodRoute, Promise<void>>();
+  readonly #routes = new Map<string, PolledPodServer>();
+  readonly #pendingQueries = new Map<PolledPodServer, Promise<void>>();
   readonly #limitConcurrentQueries = pLimit(MAX_CONCURRENT_QUERIES);
   readonly #topologyNamer = new TopologyNamer();
   /** The keys of deployments that the selector leaves out, but whose pods are members of a topology that it selects. */
@@ -53,16 +58,16 @@ export class PodSurvey {
   /** @throws Failure if the selector is not valid */
   constructor(
     readonly entry: WatchedNamespaceEntry,
-    private readonly options: AddressSurveyOptions,
+    private readonly options: AddressPollerOptions,
   ) {
     this.id = namespaceId(entry);
     this.name = entry.namespace;
     this.#matchesSelector = parseLabelSelector(entry.selector);
-    this.#client = new NamespaceClient(entry);
-    this.#podList = new PodList(this.#client, options.log);
+    this.#client = new KubeNamespaceClient(entry);
+    this.#podList = new NamespaceListingCache(this.#client, options.log);
   }
 
-  get routes(): readonly PodRoute[] {
+  get polledAddresses(): readonly PolledPodServer[] {
     return [...this.#routes.values()];
   }
 
@@ -82,13 +87,13 @@ export class PodSurvey {
     return this.poll();
   }
 
-  routeTo(nodeName: string): PodRoute | undefined {
+  polledAddressOf(nodeName: string): PolledPodServer | undefined {
     return this.#routes.get(nodeName);
   }
 
   topologies(): TopologySnapshot[] {
     if (!this.#listing || !this.#hasQueried) return [];
-    const groups = groupPodServers(this.routes, this.#listing);
+    const groups = groupPodServers(this.polledAddresses, this.#listing);
     const names = this.#topologyNamer.assign(
       groups.map(({ members }) => members.flatMap(({ name }) => this.#routes.get(name)?.candidate ?? [])),
     );
@@ -102,7 +107,7 @@ export class PodSurvey {
         name,
         origin: 'kubernetes',
         tls: undefined,
-        maybeSentinels,
+        mayHaveSentinels: maybeSentinels,
       });
     });
   }
@@ -113,15 +118,18 @@ export class PodSurvey {
       this.#pendingRelist = undefined;
     });
     await this.#pendingRelist;
-    for (let dueRoutes = this.listError ? [] : this.routes; dueRoutes.length > 0 && !this.#isDisposed;) {
+    for (
+      let dueRoutes = this.listError ? [] : this.polledAddresses;
+      dueRoutes.length > 0 && !this.#isDisposed;
+    ) {
       await Promise.all(dueRoutes.map((route) => this.#queryUnlessPending(route)));
       this.#hasQueried = true;
       await this.#listenForSentinels();
       this.#addMentionedDeployments();
-      dueRoutes = this.routes.filter(({ answer }) => answer.kind === 'pending');
+      dueRoutes = this.polledAddresses.filter(({ pollResult }) => pollResult.kind === 'pending');
     }
     this.#hasQueried = true;
-    this.options.onAnswer();
+    this.options.onPollResult();
   }
 
   /** The end of a container's output or, if it keeps restarting, that of its previous run. @throws Failure */
@@ -145,7 +153,7 @@ export class PodSurvey {
 
   dispose(): void {
     this.#isDisposed = true;
-    for (const route of this.routes) route.close();
+    for (const route of this.polledAddresses) route.close();
     this.#client.dispose();
   }
 
@@ -164,12 +172,12 @@ export class PodSurvey {
       this.listError = error instanceof Failure ? error : kubernetesFailure(errorMessage(error));
       // Another attempt would open another login in the user's browser.
       const waitsForUser =
-        this.listError instanceof KubernetesLoginNeeded &&
-        (await this.#client.getClusterAccess()).hasLoginPlugin;
+        this.listError instanceof KubernetesLoginNeededFailure &&
+        (await this.#client.getApiServerSettings()).hasLoginPlugin;
       this.#failedAt = waitsForUser ? Number.POSITIVE_INFINITY : this.options.now();
       this.#client.restart();
-      for (const route of this.routes)
-        route.answer = { kind: 'notAsked', reason: 'outOfReach', cause: this.listError.message };
+      for (const route of this.polledAddresses)
+        route.pollResult = { kind: 'notAsked', reason: 'outOfReach', cause: this.listError.message };
     }
   }
 
@@ -196,7 +204,7 @@ export class PodSurvey {
     }
     const readSecrets = this.entry.readsSecrets ? this.#readSecrets : undefined;
     for (const [name, candidate] of wantedCandidates) {
-      const openRoute = () => new PodRoute(candidate, this.#client, readSecrets, this.options.now);
+      const openRoute = () => new PolledPodServer(candidate, this.#client, readSecrets, this.options.now);
       getOrCreate(this.#routes, name, openRoute).candidate = candidate;
     }
   }
@@ -204,18 +212,18 @@ export class PodSurvey {
   #addMentionedDeployments(): void {
     const unselectedCandidates = this.#candidates.filter(({ name }) => !this.#routes.has(name));
     if (unselectedCandidates.length === 0) return;
-    const mentions = this.routes.flatMap(peerReportsOfPod);
+    const mentions = this.polledAddresses.flatMap(peerReportsOfPod);
     for (const candidate of unselectedCandidates)
       if (mentions.some(({ ip, port }) => isCandidateAt(candidate, ip, port)))
         this.#mentionedDeployments.add(candidate.deploymentKey);
     this.#syncRoutes();
   }
 
-  #queryUnlessPending(route: PodRoute): Promise<void> {
+  #queryUnlessPending(route: PolledPodServer): Promise<void> {
     return getOrCreate(this.#pendingQueries, route, () =>
       this.#limitConcurrentQueries(() => route.query()).finally(() => {
         this.#pendingQueries.delete(route);
-        this.options.onAnswer();
+        this.options.onPollResult();
       }),
     );
   }
@@ -223,11 +231,11 @@ export class PodSurvey {
   /** Sentinels may be in pods that were not selected, or outside the namespace. */
   async #listenForSentinels(): Promise<void> {
     const { now, log } = this.options;
-    const isDue = ({ candidate, answer }: PodRoute): boolean =>
-      answer.kind === 'data' &&
-      !answer.cluster &&
+    const isDue = ({ candidate, pollResult }: PolledPodServer): boolean =>
+      pollResult.kind === 'data' &&
+      !pollResult.cluster &&
       now() - (this.#helloListenByNodeName.get(candidate.name)?.at ?? -Infinity) > REPEAT_INTERVAL_MS.listen;
-    if (!this.routes.some(isDue)) return;
+    if (!this.polledAddresses.some(isDue)) return;
     const pendingListens = this.topologies().map(async ({ nodes }) => {
       const routes = nodes.flatMap(({ name }) => this.#routes.get(name) ?? []);
       const dueRoute = routes.find(isDue);
@@ -238,7 +246,7 @@ export class PodSurvey {
           this.#helloListenByNodeName.get(dueRoute.candidate.name)?.areSentinelsKnown ?? false,
       };
       for (const { candidate } of routes) this.#helloListenByNodeName.set(candidate.name, state);
-      const sentinels = routes.some(({ answer }) => answer.kind === 'sentinel')
+      const sentinels = routes.some(({ pollResult }) => pollResult.kind === 'sentinel')
         ? []
         : await collectSentinelHellos(dueRoute.target).catch(
             debugOnError(log, `sentinels of ${dueRoute.target.name}`),
@@ -286,7 +294,7 @@ class TopologyNamer {
     return groups.map((members) => {
       const dataNodes = members.filter(({ isSentinel }) => !isSentinel);
       const namingMembers = dataNodes.length > 0 ? dataNodes : members;
-      const workloads = namingMembers.map(({ workload }) => workload).sort();
+      const workloads = namingMembers.map(({ workloadName: workload }) => workload).sort();
       const candidateNames = [
         ...namingMembers.flatMap(({ deploymentKey }) => this.#namesByDeployment.get(deploymentKey) ?? []),
         commonDashedPrefix(workloads),

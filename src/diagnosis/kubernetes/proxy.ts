@@ -11,11 +11,11 @@ import { timeLimits } from '../../core/time-limits';
 import { kubernetesFailure, RunningKubectl, runKubectl } from './kubectl';
 
 /** How the user's configuration leads to a cluster, as far as `kubectl proxy` and `get --raw` do not follow it themselves. */
-export interface KubeClusterAccess {
+export interface KubeApiServerSettings {
   /** The path of the server's URL, such as `/k8s/clusters/c-1` behind Rancher. The root may be another cluster. */
-  readonly path: string;
+  readonly basePath: string;
   /** The options that lead to the root of that server. Some versions of kubectl put its path before a raw one, and others do not. */
-  readonly rootOptions: readonly string[];
+  readonly rootUrlOptions: readonly string[];
   /** Whether requests go through a proxy server, which `kubectl proxy` bypasses for WebSockets. */
   readonly isBehindProxy: boolean;
   /** Whether a plugin provides the login, and may wait for the user. */
@@ -32,7 +32,7 @@ const KUBECONFIG_FIELDS = [
 ];
 
 /** Contacts no cluster. @param context undefined in a pod, where kubectl needs no configuration @throws Failure */
-export async function readKubeClusterAccess(context: string | undefined): Promise<KubeClusterAccess> {
+export async function readKubeApiServerSettings(context: string | undefined): Promise<KubeApiServerSettings> {
   const format = `jsonpath=${KUBECONFIG_FIELDS.map((field) => `{.${field}}`).join('{"\\n"}')}`;
   const config =
     context === undefined
@@ -43,9 +43,9 @@ export async function readKubeClusterAccess(context: string | undefined): Promis
   const { origin = '', pathname = '' } = URL.canParse(url) ? new URL(url) : {};
   const path = pathname.replace(/\/$/, '');
   return {
-    path,
+    basePath: path,
     // With --server, kubectl ignores the configured name.
-    rootOptions: path === '' ? [] : [`--server=${origin}`, `--tls-server-name=${tlsName}`],
+    rootUrlOptions: path === '' ? [] : [`--server=${origin}`, `--tls-server-name=${tlsName}`],
     isBehindProxy: proxyUrl !== '' || (server !== '' && getProxyForUrl(url) !== ''),
     hasLoginPlugin: plugin !== '',
     timeoutMs: plugin === '' ? timeLimits.kubernetes : timeLimits.kubernetesLogin,
@@ -69,7 +69,7 @@ export class KubectlProxy {
   static async start(
     options: readonly string[],
     namespace: string,
-    { path, timeoutMs }: KubeClusterAccess,
+    { basePath: path, timeoutMs }: KubeApiServerSettings,
   ): Promise<KubectlProxy | undefined> {
     if (
       process.platform === 'win32' ||

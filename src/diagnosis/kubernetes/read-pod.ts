@@ -18,7 +18,7 @@ export function toPodFacts(
   listing: NamespaceListing,
   serverPods: readonly KubernetesPod[],
 ): PodFacts {
-  const { namespace, kubectl, services } = listing;
+  const { namespace, kubectlCommand: kubectl, services } = listing;
   const { metadata, spec, status } = pod;
   const containerStatus = [
     ...(status?.containerStatuses ?? []),

@@ -8,14 +8,14 @@ export type SecretDataByName = ReadonlyMap<string, Readonly<Record<string, strin
 export interface PodPassword {
   readonly password: string;
   /** A shell word that expands to it in the server's container; undefined if that container does not have it. */
-  readonly inPod?: string | undefined;
+  readonly shellWordInPod?: string | undefined;
 }
 
 export interface PodCertificates {
-  readonly authority: string;
+  readonly caCertificate: string;
   readonly clientCertificate?: { readonly certificate: string; readonly key: string } | undefined;
   /** The options with which redis-cli uses them in the server's container. */
-  readonly options: readonly string[];
+  readonly redisCliOptions: readonly string[];
 }
 
 interface SecretMount {
@@ -77,7 +77,7 @@ export const passwordSecretNamesOf = (pod: KubernetesPod, serverContainer: Kuber
   ),
 ];
 
-interface MountedFile {
+interface MountedSecretFile {
   readonly key: string;
   readonly path: string;
   readonly content: string;
@@ -86,7 +86,7 @@ interface MountedFile {
 function filesIn(
   { secret, items, mountPath, subPath }: SecretMount,
   secrets: SecretDataByName,
-): MountedFile[] {
+): MountedSecretFile[] {
   const data = secrets.get(secret) ?? {};
   return (items ?? Object.keys(data).map((key) => ({ key, path: key }))).flatMap(({ key, path }) => {
     const content = data[key];
@@ -131,12 +131,12 @@ function passwordsOf(
   return [
     ...variablesOf(container, secrets)
       .filter(isPasswordVariable)
-      .map(([name, password]) => ({ password, inPod: `"$${name}"` })),
+      .map(([name, password]) => ({ password, shellWordInPod: `"$${name}"` })),
     ...files
       .filter(({ key }) => isPasswordName(key))
       .map(({ path, content }) => ({
         password: content.replace(/\n+$/, ''),
-        inPod: `"$(cat ${quoteShellArg(path)})"`,
+        shellWordInPod: `"$(cat ${quoteShellArg(path)})"`,
       })),
     ...[containerCommandOf(container), ...files.map(({ content }) => content)].flatMap((source) => {
       const password = REQUIREPASS_PATTERN.exec(source)?.[2];
@@ -183,9 +183,9 @@ export function findPodCertificates(
   if (!authority) return undefined;
   const hasClientCertificate = certificate && key;
   return {
-    authority: authority.content,
+    caCertificate: authority.content,
     clientCertificate: hasClientCertificate && { certificate: certificate.content, key: key.content },
-    options: [
+    redisCliOptions: [
       '--tls',
       '--cacert',
       authority.path,

@@ -4,7 +4,7 @@ import type { EvidenceLine, RuleMatch } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
-import { recentRefusalLines } from '../recent-refusals';
+import { recentRefusalEvidenceLines } from '../recent-refusals';
 import {
   findCertificatePurposeMismatch,
   findCertificateTrustMismatch,
@@ -70,13 +70,13 @@ export const isLinkBlockedBySettings = ({ kind, from, to }: NodeLink, snapshot: 
 
 export interface DownNodeLink extends NodeLink {
   /** How `from` lists its target. */
-  readonly line: EvidenceLine;
+  readonly evidenceLine: EvidenceLine;
 }
 
 /** The links to one node that are down. If the settings show why, only those that are down for that reason. */
 export interface UnreachedNode {
-  readonly to: NodeSnapshot;
-  readonly links: readonly [DownNodeLink, ...DownNodeLink[]];
+  readonly target: NodeSnapshot;
+  readonly downLinks: readonly [DownNodeLink, ...DownNodeLink[]];
   readonly mismatch: LinkMismatch | undefined;
 }
 
@@ -84,10 +84,10 @@ export interface UnreachedNode {
  * Whether a node's server is up. A setting that blocks our connection, such as TLS, may also be what blocks the other
  * nodes.
  */
-export const isServerProcessUp = ({ answer, evidence }: NodeSnapshot): boolean =>
-  'server' in answer ||
-  (answer.kind === 'unreachable' &&
-    answer.reason !== 'cutOff' &&
+export const isServerProcessUp = ({ pollResult, evidence }: NodeSnapshot): boolean =>
+  'server' in pollResult ||
+  (pollResult.kind === 'unreachable' &&
+    pollResult.reason !== 'cutOff' &&
     evidence?.settings !== undefined &&
     evidence.fatalLine === undefined);
 
@@ -96,7 +96,7 @@ export function groupDownLinksByTarget(
   downLinks: readonly DownNodeLink[],
   snapshot: TopologySnapshot,
 ): UnreachedNode[] {
-  const weight = ({ links, mismatch }: UnreachedNode): number => (mismatch ? links.length : 0);
+  const weight = ({ downLinks: links, mismatch }: UnreachedNode): number => (mismatch ? links.length : 0);
   return groupBy(downLinks, ({ to }) => to)
     .flatMap((targetLinks): UnreachedNode[] => {
       const [{ to }] = targetLinks;
@@ -106,11 +106,11 @@ export function groupDownLinksByTarget(
         (_, i) => mismatches[i]?.aspect === mismatch?.aspect,
       );
       const links = [first, ...otherLinks] as const;
-      return mismatch || 'server' in to.answer
+      return mismatch || 'server' in to.pollResult
         ? [
             {
-              to,
-              links,
+              target: to,
+              downLinks: links,
               mismatch: mismatch && {
                 ...mismatch,
                 remedy: remedyForAllSimilarMismatches(mismatch, mismatches),
@@ -127,25 +127,27 @@ export const idsUnreachedForSameReason = (
   { aspect }: LinkMismatch,
   allUnreached: readonly UnreachedNode[],
 ): string[] =>
-  allUnreached.filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect).map(({ to }) => to.id);
+  allUnreached
+    .filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect)
+    .map(({ target: to }) => to.id);
 
 export function describeUnreachedNode({
-  to,
-  links,
+  target: to,
+  downLinks: links,
   mismatch,
-}: UnreachedNode): Pick<RuleMatch, 'about' | 'what' | 'nodes' | 'evidence'> {
+}: UnreachedNode): Pick<RuleMatch, 'subjectKey' | 'what' | 'nodes' | 'evidence'> {
   const names = joinFirstThreeNames(links.map(({ from }) => from));
-  const isUntried = !mismatch && links.every(({ dialed }) => dialed === undefined);
+  const isUntried = !mismatch && links.every(({ dialedAddress: dialed }) => dialed === undefined);
   const what = isUntried
     ? text('{1} is not known to {0}', names, to.name)
     : text('{0} cannot reach {1}', names, to.name);
   return {
-    about: to.id,
+    subjectKey: to.id,
     what: mismatch ? text('{0}: {1}', what, mismatch.cause) : what,
     nodes: [to.id],
     evidence: [
-      ...(mismatch?.evidence ?? recentRefusalLines(to)),
-      ...links.slice(0, 6).map(({ line }) => line),
+      ...(mismatch?.evidence ?? recentRefusalEvidenceLines(to)),
+      ...links.slice(0, 6).map(({ evidenceLine: line }) => line),
     ],
   };
 }

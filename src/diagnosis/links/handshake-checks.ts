@@ -1,6 +1,5 @@
 // Checks of whether the target of a connection accepts it.
 
-import { hasDownFlag } from '../../core/model/answers/peer-reports';
 import { mountBlockingRewrite } from '../../core/model/config/data-files';
 import { serverSupports } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
@@ -10,13 +9,14 @@ import {
   type MaskedLogin,
   type ServerAuthRules,
 } from '../../core/model/observed/evidence/auth-rules';
+import { hasDownFlag } from '../../core/model/poll-results/peer-reports';
 import { inferredEvidenceLine } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { sentinelViewsOf } from '../../core/model/topology';
 import { DISABLE_BUS_PROTECTION_LINE } from '../../topologies/server-config/cluster-bus';
 import { latestLogEntries } from '../logs/log-causes';
-import { aclRefusalLine, recentAclRefusals } from '../recent-refusals';
+import { aclRefusalEvidenceLine, recentAclRefusals } from '../recent-refusals';
 import { withRestartAdvice } from '../restart-advice';
 import {
   haveSeparateLoopbacks,
@@ -32,7 +32,7 @@ import {
 
 export function findClusterModeMismatch({ kind, to }: NodeLink): LinkMismatch | undefined {
   if (kind !== 'bus' || settingValueOf(to, 'cluster-enabled') !== 'no') return undefined;
-  const serverVersion = 'server' in to.answer ? serverVersionOf(to.answer.server) : undefined;
+  const serverVersion = 'server' in to.pollResult ? serverVersionOf(to.pollResult.server) : undefined;
   const isBusProtected =
     serverVersion &&
     serverSupports(serverVersion, 'clusterBusProtectedMode') &&
@@ -51,7 +51,7 @@ export function findClusterModeMismatch({ kind, to }: NodeLink): LinkMismatch | 
 }
 
 export function findTlsMismatch(link: NodeLink): LinkMismatch | undefined {
-  const { kind, from, to, dialed } = link;
+  const { kind, from, to, dialedAddress: dialed } = link;
   const isTls = usesTlsForLink(from, link);
   const listeners = linkTargetListenersOf(link);
   const listener =
@@ -139,8 +139,8 @@ export function findCertificatePurposeMismatch(link: NodeLink): LinkMismatch | u
 const CERTIFICATE_ERROR_PATTERN =
   /certificate verify failed|unknown ca|bad certificate|unsupported certificate|certificate expired/i;
 
-const showsCertificateError = ({ answer, evidence }: NodeSnapshot): boolean =>
-  (answer.kind === 'unreachable' && answer.reason === 'trust') ||
+const showsCertificateError = ({ pollResult, evidence }: NodeSnapshot): boolean =>
+  (pollResult.kind === 'unreachable' && pollResult.reason === 'trust') ||
   latestLogEntries(evidence?.log ?? [], 5000).some(({ message }) => CERTIFICATE_ERROR_PATTERN.test(message));
 
 /** Equal paths may hold different certificates, so only a failed handshake shows this. */
@@ -161,19 +161,21 @@ export function findCertificateTrustMismatch(link: NodeLink): LinkMismatch | und
 
 /** A server that does not let us in cannot list its users, but its file may show that `default` is off. */
 const authRulesOf = (node: NodeSnapshot): ServerAuthRules | undefined =>
-  node.evidence?.config?.access ??
-  node.evidence?.access ??
-  (settingValueOf(node, 'user default') === 'off' ? { unnamed: 'closed', users: undefined } : undefined);
+  node.evidence?.config?.authRules ??
+  node.evidence?.authRules ??
+  (settingValueOf(node, 'user default') === 'off'
+    ? { defaultUserAccess: 'closed', users: undefined }
+    : undefined);
 
 export function isInProtectedMode(node: NodeSnapshot): boolean {
-  const { answer } = node;
+  const { pollResult } = node;
   if (
-    !('server' in answer) ||
+    !('server' in pollResult) ||
     settingValueOf(node, 'protected-mode') !== 'yes' ||
-    authRulesOf(node)?.unnamed !== 'open'
+    authRulesOf(node)?.defaultUserAccess !== 'open'
   )
     return false;
-  return serverSupports(answer.server, 'protectedModeDespiteBind') || !settingValueOf(node, 'bind');
+  return serverSupports(pollResult.server, 'protectedModeDespiteBind') || !settingValueOf(node, 'bind');
 }
 
 export function findProtectedModeMismatch({ kind, from, to }: NodeLink): LinkMismatch | undefined {
@@ -199,7 +201,7 @@ function credentialsOf({ kind, from }: NodeLink): LinkCredentials | undefined {
     const config = from.evidence?.config;
     return config && { login: config.masterLogin, user: 'masteruser', password: 'masterauth' };
   }
-  const file = from.evidence?.file;
+  const file = from.evidence?.sentinelConfigFile;
   if (!file) return undefined;
   if (kind === 'voting')
     return { login: file.peerLogin, user: 'sentinel-user', password: 'sentinel-pass or requirepass' };
@@ -225,7 +227,7 @@ export function findLoginMismatch(link: NodeLink): LinkMismatch | undefined {
   const access = credentials && authRulesOf(to);
   if (!credentials || !access) return undefined;
   const { login, user, password } = credentials;
-  const isOpen = access.unnamed === 'open';
+  const isOpen = access.defaultUserAccess === 'open';
   // A sentinel ignores a rejected login, so it works anyway if the server lets everyone in. A replica gives up.
   if (isOpen && kind !== 'replication') return undefined;
   const aspect =
@@ -238,7 +240,9 @@ export function findLoginMismatch(link: NodeLink): LinkMismatch | undefined {
     unknownName: `${user} is ${login?.user}`,
     wrongPassword: `${password} is not the password of ${login?.user ?? 'default'} on ${to.name}`,
   }[aspect];
-  const passwordOwner = access.passwords?.find(({ fingerprint }) => fingerprint === login?.fingerprint)?.user;
+  const passwordOwner = access.passwordFingerprints?.find(
+    ({ fingerprint }) => fingerprint === login?.passwordFingerprint,
+  )?.user;
   const unnamedUser = login?.user === undefined && passwordOwner !== 'default' ? passwordOwner : undefined;
   const faultDescription = unnamedUser
     ? `${password} is the password of ${unnamedUser}, but ${user} is not set`
@@ -253,7 +257,7 @@ export function findLoginMismatch(link: NodeLink): LinkMismatch | undefined {
       : text('the credentials that the target node requires are missing or wrong');
   if (kind === 'replication') {
     const remedy = { kind: 'setMasterPassword', nodes: [from.id] } as const;
-    return { aspect, cause, evidence, unnamedUser, remedy };
+    return { aspect, cause, evidence, userMissingFromAuth: unnamedUser, remedy };
   }
   const remedy =
     kind === 'voting'
@@ -268,9 +272,10 @@ export function isLoginAccepted(link: NodeLink): boolean {
   const access = authRulesOf(link.to);
   if (!credentials || !access || findLoginMismatch(link)) return false;
   const { login } = credentials;
-  if (access.unnamed === 'open' && (!login || link.kind !== 'replication')) return true;
-  return (access.passwords ?? []).some(
-    ({ user, fingerprint }) => user === (login?.user ?? 'default') && fingerprint === login?.fingerprint,
+  if (access.defaultUserAccess === 'open' && (!login || link.kind !== 'replication')) return true;
+  return (access.passwordFingerprints ?? []).some(
+    ({ user, fingerprint }) =>
+      user === (login?.user ?? 'default') && fingerprint === login?.passwordFingerprint,
   );
 }
 
@@ -282,12 +287,13 @@ export function findLoginFailureInAclLog(
   link: NodeLink,
   { nodes }: TopologySnapshot,
 ): LinkMismatch | undefined {
-  const { kind, from, to, dialed } = link;
+  const { kind, from, to, dialedAddress: dialed } = link;
   if (!dialed || kind === 'bus' || kind === 'redirection' || credentialsOf(link)) return undefined;
   // A sentinel ignores a rejected login if the server lets everyone in.
-  if (kind !== 'replication' && authRulesOf(to)?.unnamed === 'open') return undefined;
+  if (kind !== 'replication' && authRulesOf(to)?.defaultUserAccess === 'open') return undefined;
   // Failed logins with the same user name share an entry, which has the address of the latest.
-  const suspects = kind === 'replication' ? [from] : nodes.filter(({ intended }) => intended === 'sentinel');
+  const suspects =
+    kind === 'replication' ? [from] : nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
   const entry = recentAclRefusals(to).find(
     // A replica tries again every second.
     ({ reason, host, ageSeconds }) =>
@@ -297,12 +303,13 @@ export function findLoginFailureInAclLog(
   );
   if (!entry) return undefined;
   // A sentinel has one login for a master and its replicas. Changing it would lock the sentinel out of the master.
-  const view = kind === 'monitoring' && from.answer.kind === 'sentinel' ? from.answer.views[0] : undefined;
+  const view =
+    kind === 'monitoring' && from.pollResult.kind === 'sentinel' ? from.pollResult.masterViews[0] : undefined;
   if (view && !hasDownFlag(view.flags))
     return {
       aspect: 'wrongPassword',
       cause: text('that node rejects the login that its master accepts'),
-      evidence: [aclRefusalLine(to, entry)],
+      evidence: [aclRefusalEvidenceLine(to, entry)],
       remedy: text('Give {0} the same requirepass and users as its master.', to.name),
     };
   const directives = {
@@ -313,7 +320,7 @@ export function findLoginFailureInAclLog(
   return {
     aspect: 'wrongPassword',
     cause: text('that node rejects the user name or password that it is sent'),
-    evidence: [aclRefusalLine(to, entry)],
+    evidence: [aclRefusalEvidenceLine(to, entry)],
     remedy: text('Correct the login settings on {0} ({1}).', from.name, directives),
   };
 }

@@ -29,7 +29,7 @@ export interface NodeLink {
   readonly from: NodeSnapshot;
   readonly to: NodeSnapshot;
   /** Where `from` has tried in vain; undefined if it has not learned of `to`. */
-  readonly dialed?: { readonly host: string; readonly port: number } | undefined;
+  readonly dialedAddress?: { readonly host: string; readonly port: number } | undefined;
 }
 
 /** A setting on which the two ends of a link disagree. */
@@ -50,7 +50,7 @@ export interface LinkMismatch {
   /** Follows “A cannot reach B:”, and names the directive. */
   readonly cause: Text;
   /** The user whose password is sent without its name. */
-  readonly unnamedUser?: string | undefined;
+  readonly userMissingFromAuth?: string | undefined;
   /** The settings of both ends. */
   readonly evidence: readonly EvidenceLine[];
   readonly remedy: RepairOrAdvice;
@@ -74,11 +74,11 @@ export function settingEvidenceLine(node: NodeSnapshot, name: SettingName): Evid
 export const isNodeHostname = (node: NodeSnapshot, name: string): boolean =>
   isNodeAtAddress(node, name, node.port) ||
   (node.pod !== undefined && isPodHost(node.pod, name)) ||
-  node.evidence?.container?.names?.includes(name) === true;
+  node.evidence?.container?.hostNames?.includes(name) === true;
 
 /** Whether a host is the node's by its container, whatever the nodes say about each other. */
 export function isHostOfNode(node: NodeSnapshot, host: string): boolean {
-  const { networks = [], names = [] } = node.evidence?.container ?? {};
+  const { networks = [], hostNames: names = [] } = node.evidence?.container ?? {};
   const addresses = networks.flatMap(({ address, ipv6 }) => [address, ipv6 ?? address]);
   return (
     [hostOf(node), node.name, node.container?.name, ...addresses, ...names].includes(host) ||
@@ -127,7 +127,7 @@ export function linkTargetListenersOf(link: NodeLink): LinkListener[] {
   if (!settings) return [];
   const tlsPort = Number(settings['tls-port'] ?? 0);
   // A file need not mention the default port.
-  const defaultPort = to.intended === 'sentinel' ? 26_379 : 6379;
+  const defaultPort = to.intendedRole === 'sentinel' ? 26_379 : 6379;
   const port = Number(settings.port ?? (to.port === tlsPort ? defaultPort : to.port));
   if (kind === 'bus') {
     const isTls = usesTlsForLink(to, link) === true;

@@ -29,7 +29,7 @@ import {
   settingValueOf,
 } from './link-ends';
 
-const goesThroughHost = ({ dialed }: NodeLink, snapshot: TopologySnapshot): boolean =>
+const goesThroughHost = ({ dialedAddress: dialed }: NodeLink, snapshot: TopologySnapshot): boolean =>
   dialed !== undefined && classifyAddress(dialed.host, snapshot) === 'host';
 
 export const CONNECT_NETWORKS_ADVICE = text(
@@ -67,9 +67,9 @@ export function findNetworkMismatch(link: NodeLink, snapshot: TopologySnapshot):
 /** Replicas and cluster nodes fall back to any source address. Sentinels do not. */
 export function findSourceAddressMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
   // Before 7.0, which added bind-source-addr, connections come from the first address of the bind line.
-  const usesBind = 'server' in from.answer && serverLacks(from.answer.server, 'bindSourceAddr');
+  const usesBind = 'server' in from.pollResult && serverLacks(from.pollResult.server, 'bindSourceAddr');
   const source = usesBind ? boundAddresses(from)[0] : settingValueOf(from, 'bind-source-addr');
-  if (from.intended !== 'sentinel' || !source || !haveSeparateLoopbacks(from, to)) return undefined;
+  if (from.intendedRole !== 'sentinel' || !source || !haveSeparateLoopbacks(from, to)) return undefined;
   if (source === '0.0.0.0' || source.includes(':') || isHostOfNode(from, source)) return undefined;
   if (usesBind)
     return {
@@ -101,7 +101,7 @@ export function findSourceAddressMismatch({ from, to }: NodeLink): LinkMismatch 
 export function findHostnameResolutionMismatch(link: NodeLink): LinkMismatch | undefined {
   const { from, to } = link;
   const { host } = linkAnnouncementOf(link);
-  if (from.intended !== 'sentinel' || !from.evidence?.settings || !host || isIpAddress(host.value))
+  if (from.intendedRole !== 'sentinel' || !from.evidence?.settings || !host || isIpAddress(host.value))
     return undefined;
   if (settingValueOf(from, 'sentinel resolve-hostnames') === 'yes') return undefined;
   return {
@@ -151,22 +151,26 @@ export function findPublishedPortMismatch(
   link: NodeLink,
   snapshot: TopologySnapshot,
 ): LinkMismatch | undefined {
-  const { kind, to, dialed } = link;
-  const { ports, networkOwner } = to.evidence?.container ?? {};
+  const { kind, to, dialedAddress: dialed } = link;
+  const { ports, networkContainerId: networkOwner } = to.evidence?.container ?? {};
   const listeners = linkTargetListenersOf(link);
   const publishesItsPorts = networkOwner === undefined && networksOf(to)?.includes(HOST_NETWORK) === false;
   if (!dialed || !ports || !listeners[0] || !publishesItsPorts || !goesThroughHost(link, snapshot))
     return undefined;
-  const publishedPorts = ports.filter(({ inside }) => listeners.some(({ port }) => port === inside));
-  const dialedMappings = publishedPorts.filter(({ outside }) => outside === dialed.port);
+  const publishedPorts = ports.filter(({ containerPort: inside }) =>
+    listeners.some(({ port }) => port === inside),
+  );
+  const dialedMappings = publishedPorts.filter(({ hostPort: outside }) => outside === dialed.port);
   // Docker Desktop's name for the host leads to its loopback address too.
-  if (dialedMappings.some(({ on }) => !isLoopback(on) || !isIpAddress(dialed.host))) return undefined;
+  if (dialedMappings.some(({ hostIp: on }) => !isLoopback(on) || !isIpAddress(dialed.host))) return undefined;
   const containerPort = listeners[0].port;
-  const hostPort = publishedPorts.find(({ on }) => !isLoopback(on))?.outside;
+  const hostPort = publishedPorts.find(({ hostIp: on }) => !isLoopback(on))?.hostPort;
   const directive =
     observedRole(to) === 'master' && kind === 'monitoring' ? undefined : ANNOUNCE_PORT_DIRECTIVES[kind];
   const address = `${dialed.host}:${dialed.port}`;
-  const publishedAs = publishedPorts.map(({ on, outside }) => `${on || '0.0.0.0'}:${outside}`).join(', ');
+  const publishedAs = publishedPorts
+    .map(({ hostIp: on, hostPort: outside }) => `${on || '0.0.0.0'}:${outside}`)
+    .join(', ');
   return {
     aspect: 'publication',
     cause:
@@ -198,7 +202,7 @@ export function findUnknownAnnouncedHostMismatch(link: NodeLink): LinkMismatch |
   if (!host || isHostOfNode(link.to, host.value)) return undefined;
   // A sentinel does not list a node whose name it cannot resolve.
   const isTried =
-    link.dialed !== undefined || (link.from.intended === 'sentinel' && !isIpAddress(host.value));
+    link.dialedAddress !== undefined || (link.from.intendedRole === 'sentinel' && !isIpAddress(host.value));
   return isTried ? wrongAnnouncementMismatch(link, port ? [host, port] : [host], false) : undefined;
 }
 
@@ -229,7 +233,7 @@ function wrongAnnouncementMismatch(
     ],
     // Cluster nodes pass a change on at once. Sentinels would keep the old address.
     remedy:
-      isCertain && from.intended !== 'sentinel'
+      isCertain && from.intendedRole !== 'sentinel'
         ? { kind: 'setConfig', nodes: [to.id], settings: Object.fromEntries(resetEntries) }
         : text(
             'Remove {0} from the configuration of {1}, or announce an address at which the other nodes can reach this node.',
@@ -240,7 +244,7 @@ function wrongAnnouncementMismatch(
 }
 
 export function findPortMismatch(link: NodeLink): LinkMismatch | undefined {
-  const { to, dialed } = link;
+  const { to, dialedAddress: dialed } = link;
   const listeners = linkTargetListenersOf(link);
   if (!dialed?.port || !to.container || !isHostOfNode(to, dialed.host)) return undefined;
   if (listeners.length === 0 || listeners.some(({ port }) => port === dialed.port)) return undefined;
@@ -256,7 +260,7 @@ export function findPortMismatch(link: NodeLink): LinkMismatch | undefined {
   };
 }
 
-export function findBindMismatch({ from, to, dialed }: NodeLink): LinkMismatch | undefined {
+export function findBindMismatch({ from, to, dialedAddress: dialed }: NodeLink): LinkMismatch | undefined {
   const bindAddresses = boundAddresses(to);
   // Docker's names stand for IPv4 addresses unless a network has opted in to IPv6.
   const host = dialed && isIpAddress(dialed.host) ? dialed.host : hostOf(to);

@@ -8,7 +8,7 @@ export interface LogMessageExplanation {
   readonly cause: Text;
   readonly advice: Text;
   /** The settings that cause the message, although it does not name them. */
-  readonly settings?: readonly SettingName[];
+  readonly causingSettings?: readonly SettingName[];
 }
 
 /** Why a server cannot write a file. */
@@ -172,13 +172,13 @@ export const FATAL_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
   {
     pattern: /Address (already )?in use|port is already allocated/i,
     cause: text('its port is already in use'),
-    settings: ['port', 'tls-port', 'cluster-port'],
+    causingSettings: ['port', 'tls-port', 'cluster-port'],
     advice: text('Choose another port, or stop what is using this one.'),
   },
   {
     pattern: /Cannot assign requested address|Address not available|Configured to not listen anywhere/i,
     cause: text('it cannot listen on the configured address'),
-    settings: ['bind', 'port', 'tls-port'],
+    causingSettings: ['bind', 'port', 'tls-port'],
     advice: text(
       'A container does not have its host’s addresses. Use “bind 0.0.0.0”, and set port or tls-port.',
     ),
@@ -206,7 +206,7 @@ export const FATAL_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
     pattern:
       /Failed to (load (certificate|private key)|configure (TLS|CA))|No tls-\S+ configured|tls-ca-cert-dir must be|X\.509|to use TLS|private key file/i,
     cause: text('it cannot load its TLS certificates'),
-    settings: [
+    causingSettings: [
       'tls-cert-file',
       'tls-key-file',
       'tls-ca-cert-file',
@@ -223,7 +223,7 @@ export const FATAL_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
     pattern:
       /because of ACL errors|while loading ACLs|setting an ACL file path is invalid|Error in (user|role) declaration|Duplicate role/i,
     cause: text('its ACL users cannot be loaded'),
-    settings: ['aclfile'],
+    causingSettings: ['aclfile'],
     advice: text(
       'Correct the rule or path that the log message names. Define users either in the configuration or in an ACL file, not in both.',
     ),

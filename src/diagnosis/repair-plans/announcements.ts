@@ -32,7 +32,7 @@ export function planCorrectAnnouncement(
   const meetSteps = wronglyAnnouncedMembers.flatMap((member, i) => {
     const laterPeers = wronglyAnnouncedMembers
       .slice(i + 1)
-      .filter(({ self }) => peersById(member.view).has(self.id));
+      .filter(({ ownEntry: self }) => peersById(member.view).has(self.id));
     return laterPeers.length > 0 ? clusterMeetStep(member, laterPeers) : [];
   });
   const publishedNames = wronglyAnnouncedMembers.filter(announcesPublishedPort).map(({ node }) => node.name);
@@ -49,7 +49,7 @@ export function planCorrectAnnouncement(
     ),
     remarks,
     // They could not connect before either.
-    routineCosts: remarks,
+    routineSideEffects: remarks,
     overwrites: overwritesOfContestedSlots(wronglyAnnouncedMembers),
   };
 }
@@ -57,13 +57,17 @@ export function planCorrectAnnouncement(
 /** Whether a node's announcement is meant for clients on other machines. */
 export const announcesPublishedPort = ({
   node,
-  self,
-}: Pick<AddressedClusterMember, 'node' | 'self'>): boolean =>
+  ownEntry: self,
+}: Pick<AddressedClusterMember, 'node' | 'ownEntry'>): boolean =>
   !isLoopback(self.ip) && self.ip !== node.container?.ip && self.port === node.container?.publishedPort;
 
 const correctionStep = (member: AddressedClusterMember, tls: boolean): CommandStep => ({
   kind: 'command',
-  what: text('{0} no longer announces {1}', member.node.name, `${member.self.ip}:${member.self.port}`),
+  what: text(
+    '{0} no longer announces {1}',
+    member.node.name,
+    `${member.ownEntry.ip}:${member.ownEntry.port}`,
+  ),
   node: member.ref,
   commands: [
     ...correctAnnouncementSettings(member, tls).map(
@@ -71,11 +75,11 @@ const correctionStep = (member: AddressedClusterMember, tls: boolean): CommandSt
     ),
     // Mapped ports, and what a Compose project announces, have to stay in the owner's file. Only the address is outdated.
     ...(announcesPublishedPort(member) &&
-    (member.self.port !== member.node.port || member.node.container?.service)
+    (member.ownEntry.port !== member.node.port || member.node.container?.composeService)
       ? []
       : [CONFIG_REWRITE_COMMAND]),
   ],
-  forgives: NO_CONFIG_FILE_ERRORS,
+  ignoredErrorPrefixes: NO_CONFIG_FILE_ERRORS,
 });
 
 const oldAddressesGoneCondition = (
@@ -85,10 +89,10 @@ const oldAddressesGoneCondition = (
     'All nodes know the correct address of {0}',
     wronglyAnnouncedMembers.map(({ node }) => node.name).join(', '),
   ),
-  withinMs: ANNOUNCE_TIMEOUT_MS,
+  timeoutMs: ANNOUNCE_TIMEOUT_MS,
   describeUnmet: (snapshot) => {
     for (const { node, view } of sortedClusterMembersIn(snapshot))
-      for (const { id, ip, port } of wronglyAnnouncedMembers.map(({ self }) => self)) {
+      for (const { id, ip, port } of wronglyAnnouncedMembers.map(({ ownEntry: self }) => self)) {
         const entry = peersById(view).get(id);
         if (entry?.ip === ip && entry.port === port) return `${node.name} still lists ${ip}:${port}`;
       }
@@ -97,10 +101,10 @@ const oldAddressesGoneCondition = (
 });
 
 function correctAnnouncementSettings(
-  { node, self }: AddressedClusterMember,
+  { node, ownEntry: self }: AddressedClusterMember,
   tls: boolean,
 ): [name: string, value: string][] {
-  const names = Object.keys(node.evidence?.config?.announced ?? {});
+  const names = Object.keys(node.evidence?.config?.announceSettings ?? {});
   const portSettings = names.filter((name) => name.endsWith('port'));
   const { ip, publishedPort } = node.container ?? {};
   // Say bus port 16379 is published and announced as 17001. At the container's own IP, nothing listens on 17001.
@@ -122,7 +126,7 @@ function correctAnnouncementSettings(
   };
   const announcedSettings: Readonly<Record<string, string | undefined>> = {
     'cluster-announce-bus-port': settingValueOf(node, 'cluster-announce-bus-port'),
-    ...node.evidence?.config?.announced,
+    ...node.evidence?.config?.announceSettings,
   };
   return [...new Set([...names, ...busSettings])]
     .filter((name) => listeningPorts[name] === undefined || listeningPorts[name] !== announcedSettings[name])

@@ -14,24 +14,24 @@ export interface DiscoveredPassword {
 
 export interface LinkLoginChoice {
   readonly user: string;
-  readonly secret: DiscoveredPassword;
+  readonly discoveredPassword: DiscoveredPassword;
   /** False for an administrator that is used for lack of another user. Only a sentinel ever saves such a login. */
-  readonly isMeantForLinks: boolean;
+  readonly isDedicatedLinkUser: boolean;
 }
 
 /** A user of the master who may run the commands of the link. */
 export interface EligibleLinkUser {
   readonly name: string;
-  readonly hashes: readonly string[];
+  readonly passwordHashes: readonly string[];
   /** Whether it may write keys, which no link needs. */
   readonly canWrite: boolean;
 }
 
-export interface LinkLoginFacts {
+export interface LinkLoginCandidates {
   readonly users: readonly EligibleLinkUser[];
   readonly passwords: readonly DiscoveredPassword[];
   /** How the node logs in now. */
-  readonly current: { readonly user?: string | undefined; readonly password?: string | undefined };
+  readonly currentLogin: { readonly user?: string | undefined; readonly password?: string | undefined };
   /** The users with which other nodes of its kind log in. */
   readonly peerUsers: readonly string[];
 }
@@ -44,11 +44,11 @@ export interface LinkLoginFacts {
 export function chooseLinkLogin({
   users,
   passwords,
-  current,
+  currentLogin: current,
   peerUsers,
-}: LinkLoginFacts): LinkLoginChoice | undefined {
+}: LinkLoginCandidates): LinkLoginChoice | undefined {
   const currentPasswords = passwords.filter(({ password }) => password === current.password);
-  const acceptsCurrentPassword = ({ hashes }: EligibleLinkUser): boolean =>
+  const acceptsCurrentPassword = ({ passwordHashes: hashes }: EligibleLinkUser): boolean =>
     currentPasswords.some(({ hash }) => hashes.includes(hash));
   const preferences: readonly ((user: EligibleLinkUser) => boolean)[] = [
     ({ name }) => name === current.user,
@@ -64,31 +64,41 @@ export function chooseLinkLogin({
     (currentPasswords.includes(candidate) ? 0 : PASSWORD_SOURCES.length) +
     PASSWORD_SOURCES.indexOf(candidate.source);
   const rankedPasswords = [...passwords].sort((a, b) => rank(a) - rank(b));
-  for (const { name, hashes } of (preferredUsers ?? users).toSorted(
+  for (const { name, passwordHashes: hashes } of (preferredUsers ?? users).toSorted(
     (a, b) => Number(a.canWrite) - Number(b.canWrite),
   )) {
     const secret = rankedPasswords.find(({ hash }) => hashes.includes(hash));
-    if (secret) return { user: name, secret, isMeantForLinks: preferredUsers !== undefined };
+    if (secret)
+      return { user: name, discoveredPassword: secret, isDedicatedLinkUser: preferredUsers !== undefined };
   }
   return undefined;
 }
 
 /** Whether a login may be written to a node's file without saying so: it is meant for links, and part of the setup. */
-export const isLoginPartOfSetup = ({ isMeantForLinks, secret }: LinkLoginChoice): boolean =>
-  isMeantForLinks && secret.source !== 'other';
+export const maySaveLoginWithoutWarning = ({
+  isDedicatedLinkUser: isMeantForLinks,
+  discoveredPassword: secret,
+}: LinkLoginChoice): boolean => isMeantForLinks && secret.source !== 'other';
 
 /**
  * A sentinel stores the login that it is given, so it gets a password from outside the setup only if no other will do.
  * @returns undefined if the password of the right user is unknown
  */
-export function chooseSentinelLogin(facts: LinkLoginFacts): LinkLoginChoice | undefined {
-  const { users, passwords, current, peerUsers } = facts;
+export function chooseSentinelLogin(facts: LinkLoginCandidates): LinkLoginChoice | undefined {
+  const { users, passwords, currentLogin: current, peerUsers } = facts;
   const choice = chooseLinkLogin(facts);
-  if (!choice || isLoginPartOfSetup(choice) || choice.secret.password === current.password) return choice;
+  if (
+    !choice ||
+    maySaveLoginWithoutWarning(choice) ||
+    choice.discoveredPassword.password === current.password
+  )
+    return choice;
   const user = users.find(({ name }) => name === choice.user);
   if (!user?.canWrite || [current.user, ...peerUsers].includes(user.name)) return choice;
   const setupPasswords = passwords.filter(({ source }) => source !== 'other');
-  const usableUsers = users.filter(({ hashes }) => setupPasswords.some(({ hash }) => hashes.includes(hash)));
+  const usableUsers = users.filter(({ passwordHashes: hashes }) =>
+    setupPasswords.some(({ hash }) => hashes.includes(hash)),
+  );
   const alternative = chooseLinkLogin({ ...facts, users: usableUsers, passwords: setupPasswords });
   // A user who cannot write was made for such links, and only its password is missing.
   return alternative ?? (users.some(({ canWrite }) => !canWrite) ? undefined : choice);

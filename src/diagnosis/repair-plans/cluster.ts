@@ -1,10 +1,10 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { deniesUsAccess } from '../../core/model/answers/refusals';
-import { isMasterReportedByPeer } from '../../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../../core/model/cluster-facts';
 import { hasAllKeysOf } from '../../core/model/copies/compare-replies';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { MisannouncedEvidence } from '../../core/model/observed/evidence/cluster';
+import type { WrongAnnouncedAddress } from '../../core/model/observed/evidence/cluster';
+import { deniesUsAccess } from '../../core/model/poll-results/refusals';
 import { classifyAddress } from '../../core/model/rules/address-kind';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -38,14 +38,14 @@ import { FULL_SYNC_TIMEOUT_MS, type StepCondition, waitAfterLastStep } from './s
 export interface AddressedClusterMember extends ClusterMember {
   readonly ref: NodeRef;
   /** Whether a host is the machine that it runs on, where its ports may be published. */
-  readonly isOnHost?: (host: string) => boolean;
+  readonly runsOnHost?: (host: string) => boolean;
 }
 
 /** The responding cluster nodes, sorted by name. */
 export function sortedClusterMembersIn(snapshot: TopologySnapshot): AddressedClusterMember[] {
   const isOnHost = (host: string): boolean => classifyAddress(host, snapshot) === 'host';
   return respondingClusterNodesIn(snapshot)
-    .map((member) => ({ ...member, ref: clusterNodeRef(member.node, member.self), isOnHost }))
+    .map((member) => ({ ...member, ref: clusterNodeRef(member.node, member.ownEntry), runsOnHost: isOnHost }))
     .sort((a, b) => a.node.name.localeCompare(b.node.name, 'en', { numeric: true }));
 }
 
@@ -82,10 +82,12 @@ export function planForgetNodes(
 ): RepairPlanResult {
   const nodes = sortedClusterMembersIn(snapshot);
   const goneIds = new Set(repair.clusterIds);
-  const respondingNode = nodes.find((n) => goneIds.has(n.self.id));
+  const respondingNode = nodes.find((n) => goneIds.has(n.ownEntry.id));
   if (respondingNode)
     return refuseRepair(text('{0} is responding, so it is not gone', respondingNode.node.name));
-  const orphanedReplica = nodes.find((n) => n.self.masterId !== undefined && goneIds.has(n.self.masterId));
+  const orphanedReplica = nodes.find(
+    (n) => n.ownEntry.masterId !== undefined && goneIds.has(n.ownEntry.masterId),
+  );
   if (orphanedReplica)
     return refuseRepair(
       text('{0} is still a replica of a missing node', orphanedReplica.node.name),
@@ -105,12 +107,12 @@ export function planForgetNodes(
       node: n.ref,
       commands: known.map((p) => ['CLUSTER', 'FORGET', p.id]),
       // From 7.2 on, nodes tell each other whom they have forgotten.
-      forgives: ['ERR Unknown node'],
+      ignoredErrorPrefixes: ['ERR Unknown node'],
     }),
   );
   const forgottenCondition: StepCondition = {
     what: text('No node lists the missing nodes any longer'),
-    withinMs: FORGET_TIMEOUT_MS,
+    timeoutMs: FORGET_TIMEOUT_MS,
     describeUnmet: requireOfEveryMember(({ node, view }) =>
       view.peers.some((p) => goneIds.has(p.id)) ? `${node.name} still lists one` : undefined,
     ),
@@ -142,11 +144,11 @@ export function planSeparateDuplicateNodeIds(
   const nodes = sortedClusterMembersIn(snapshot);
   const duplicates = nodes.filter((n) => repair.nodes.includes(n.node.id));
   const [first] = duplicates;
-  if (!first || new Set(duplicates.map((n) => n.self.id)).size === duplicates.length)
+  if (!first || new Set(duplicates.map((n) => n.ownEntry.id)).size === duplicates.length)
     return refuseRepair(text('Every node already has a unique id.'));
   const folders = duplicates.flatMap(({ node }) => dataFolderOf(node) ?? []);
   if (new Set(folders).size < folders.length) return refuseRepair(text('Give each node its own volume.'));
-  const { id } = first.self;
+  const { id } = first.ownEntry;
   const [nodeKeepingId = first, secondWithKeys] = duplicates.filter(
     ({ node }) => observedRole(node) === 'master' && keyCountOf(node) > 0,
   );
@@ -168,7 +170,7 @@ export function planSeparateDuplicateNodeIds(
   const master = masterOf(nodeKeepingId.node, snapshot) ?? nodeKeepingId.node;
   const overwrites = resetNodes
     .filter(({ node }) => !hasAllKeysOf(master, node))
-    .map(({ node }) => ({ node: node.id, by: master.id, needsConsent: false }));
+    .map(({ node }) => ({ node: node.id, sourceNodeId: master.id, needsConsent: false }));
   const loss = text(
     'All data of {0} is replaced by that of its new master',
     joinNames(resetNodes.map((c) => c.node)),
@@ -200,9 +202,9 @@ function rejoinSteps(
       commands: [['CLUSTER', 'RESET', 'HARD']],
       until: {
         what: text('{0} has its own node id', name),
-        withinMs: NEW_ID_TIMEOUT_MS,
+        timeoutMs: NEW_ID_TIMEOUT_MS,
         describeUnmet: (snapshot) =>
-          currentStateOf(snapshot)?.self.id === id ? `${name}: still ${id}` : undefined,
+          currentStateOf(snapshot)?.ownEntry.id === id ? `${name}: still ${id}` : undefined,
       },
     },
     {
@@ -212,7 +214,7 @@ function rejoinSteps(
       commands: [['CLUSTER', 'MEET', duplicate.ref.ip, String(duplicate.ref.port)]],
       until: {
         what: text('{0} knows {1}', name, nodeKeepingId.node.name),
-        withinMs: MEET_TIMEOUT_MS,
+        timeoutMs: MEET_TIMEOUT_MS,
         describeUnmet: (snapshot) =>
           currentStateOf(snapshot)?.view.peers.some((p) => p.id === id && p.linkConnected)
             ? undefined
@@ -223,15 +225,15 @@ function rejoinSteps(
       kind: 'command',
       what: text('{0} becomes a replica of {1}', name, nodeKeepingId.node.name),
       node: duplicate.ref,
-      commands: [['CLUSTER', 'REPLICATE', nodeKeepingId.self.masterId ?? id]],
+      commands: [['CLUSTER', 'REPLICATE', nodeKeepingId.ownEntry.masterId ?? id]],
       until: {
         what: text('{0} has caught up with {1}', name, nodeKeepingId.node.name),
-        withinMs: FULL_SYNC_TIMEOUT_MS,
+        timeoutMs: FULL_SYNC_TIMEOUT_MS,
         describeUnmet: (snapshot) => {
           const member = currentStateOf(snapshot);
           const replication = member && replicationOf(member.node);
-          if (replication?.role === 'replica' && replication.link === 'up') return undefined;
-          return `${name}: ${replication?.role === 'replica' ? `link ${replication.link}` : 'not a replica'}`;
+          if (replication?.role === 'replica' && replication.linkStatus === 'up') return undefined;
+          return `${name}: ${replication?.role === 'replica' ? `link ${replication.linkStatus}` : 'not a replica'}`;
         },
       },
     },
@@ -240,10 +242,10 @@ function rejoinSteps(
 
 /** The address that a node announces, if clients or the other nodes do not find it there. */
 export function findWrongAnnouncement(
-  { node, self: { ip, port } }: Pick<AddressedClusterMember, 'node' | 'self'>,
+  { node, ownEntry: { ip, port } }: Pick<AddressedClusterMember, 'node' | 'ownEntry'>,
   { nodes }: TopologySnapshot,
-): MisannouncedEvidence | undefined {
-  const { misannounced, config } = node.evidence ?? {};
+): WrongAnnouncedAddress | undefined {
+  const { wrongAnnouncedAddress: misannounced, config } = node.evidence ?? {};
   // Otherwise it has changed since this evidence was collected.
   if (misannounced?.ip === ip && misannounced.port === port) return misannounced;
   // With a published port, a loopback address works for clients on the host, but not on the cluster bus.
@@ -251,7 +253,7 @@ export function findWrongAnnouncement(
   const otherNode = nodes.find(
     ({ container }) => container?.id && container?.ip && container?.ip !== hostOf(node),
   );
-  return otherNode && { ip, port, met: `for ${otherNode.name}, this is its own container` };
+  return otherNode && { ip, port, replyOrError: `for ${otherNode.name}, this is its own container` };
 }
 
 /**
@@ -265,7 +267,7 @@ export function planTakeOver(repair: RepairOf<'takeOver'>, snapshot: TopologySna
   const chosenPromotions = topologyStructure(snapshot).shards.flatMap((shard) => {
     const isRequested = shard.replicas.some((r) => repair.replicas.includes(r.id));
     const hasMaster =
-      shard.master || shard.replicas.some((r) => isMasterReportedByPeer(masterOf(r, snapshot), snapshot));
+      shard.master || shard.replicas.some((r) => isMasterAccordingToPeers(masterOf(r, snapshot), snapshot));
     const [bestPromotion] = isRequested && !hasMaster ? planPromotions(snapshot, shard, undefined) : [];
     return bestPromotion ? [bestPromotion] : [];
   });
@@ -314,13 +316,14 @@ const REPLICA_PING_INTERVAL_SECONDS = 10;
 function servingMasterOf({ id }: NodeRef, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const replica = snapshot.nodes.find((n) => n.id === id);
   const master = replica && masterOf(replica, snapshot);
-  if (replica?.answer.kind !== 'data' || master?.answer.kind !== 'unreachable') return undefined;
-  const { reason } = master.answer;
-  if (reason === 'cutOff' || master.container?.machineIsAway) return undefined;
-  const { replication } = replica.answer;
-  const silenceSeconds = replication.role === 'replica' ? replication.lastIoSeconds : undefined;
+  if (replica?.pollResult.kind !== 'data' || master?.pollResult.kind !== 'unreachable') return undefined;
+  const { reason } = master.pollResult;
+  if (reason === 'cutOff' || master.container?.isMachineUnreachable) return undefined;
+  const { replication } = replica.pollResult;
+  const secondsSinceMasterContact = replication.role === 'replica' ? replication.lastIoSeconds : undefined;
   const isReplying = deniesUsAccess(master) || !['timeout', 'refused', 'route'].includes(reason);
-  return isReplying || (silenceSeconds !== undefined && silenceSeconds <= REPLICA_PING_INTERVAL_SECONDS)
+  return isReplying ||
+    (secondsSinceMasterContact !== undefined && secondsSinceMasterContact <= REPLICA_PING_INTERVAL_SECONDS)
     ? master
     : undefined;
 }

@@ -18,7 +18,7 @@ import { STOP_WRITE_PAUSE_DURATION_MS, writePauseMethodForStop } from '../../top
 import { writePauseCommands } from '../../topologies/nodes/pause-commands';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../topologies/server-config/tls';
-import { hasFixedIpAddress, networksOf } from '../networks';
+import { hasStaticIpAddress, networksOf } from '../networks';
 import { withRecreationWarning } from '../restart-advice';
 import { type AddressedClusterMember, requireOfEveryMember, sortedClusterMembersIn } from './cluster';
 import { manualStartOrUnpauseSteps, refuseUnlessAllRespond } from './manual-steps';
@@ -40,7 +40,7 @@ import { nodeRespondsCondition, type StepCondition, waitAfterLastStep } from './
 
 /** Commands to send before a server is stopped, so that its file contains every acknowledged write. */
 function commandsBeforeStop(node: NodeSnapshot): RedisCommand[] {
-  if (node.answer.kind !== 'data') return [];
+  if (node.pollResult.kind !== 'data') return [];
   const pauseMode = writePauseMethodForStop(node);
   return [...(pauseMode ? writePauseCommands(pauseMode, STOP_WRITE_PAUSE_DURATION_MS) : []), ['SAVE']];
 }
@@ -57,7 +57,7 @@ export function planFixAddress(
   unfixableNetworks: readonly string[],
 ): RepairPlanResult {
   const targetNodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const nodesWithDynamicAddress = targetNodes.filter((n) => !hasFixedIpAddress(n));
+  const nodesWithDynamicAddress = targetNodes.filter((n) => !hasStaticIpAddress(n));
   const obstacle = recreationObstacle(targetNodes, snapshot);
   if (obstacle) return obstacle;
   const meetPlan = planReintroduceNodes({ kind: 'reintroduceNodes', nodes: repair.nodes }, snapshot);
@@ -78,20 +78,22 @@ export function planFixAddress(
     // CLUSTER MEET is just as safe without fixed addresses.
     // So the notice is `routine`, and does not keep a later round of repairs from sending it.
     const notice = text('The addresses cannot be fixed: {0}', refusal.why);
-    return meetPlan.kind === 'repair' ? { ...meetPlan, costs: [notice], routineCosts: [notice] } : refusal;
+    return meetPlan.kind === 'repair'
+      ? { ...meetPlan, sideEffects: [notice], routineSideEffects: [notice] }
+      : refusal;
   }
   const recreateSteps = nodesWithDynamicAddress.map((n) => recreateStep(n, { kind: 'fixedAddress' }));
   const meetSteps = meetPlan.kind === 'repair' ? meetPlan.steps : [];
   const permanentPlan = createRepairPlan(
     repair,
     [...recreateSteps, ...meetSteps],
-    recreationCosts(nodesWithDynamicAddress),
+    recreationSideEffects(nodesWithDynamicAddress),
   );
   if (meetPlan.kind !== 'repair') return permanentPlan;
   return {
     kind: 'choose',
     question: text('The addresses may change again at the next start. What do you want to do?'),
-    preferred: 'meet',
+    defaultStrategy: 'meet',
     strategies: [
       {
         name: 'meet',
@@ -139,7 +141,7 @@ export function planJoinNetwork(
     repair,
     waitAfterLastStep(joinSteps, {
       what: text('The other nodes can reach {0}', joinNames(nodesOutsideNetwork)),
-      withinMs: LINK_TIMEOUT_MS,
+      timeoutMs: LINK_TIMEOUT_MS,
       describeUnmet: (currentSnapshot) =>
         nodesOutsideNetwork
           .map(({ id }) => describeMissingLink(currentSnapshot, id))
@@ -152,7 +154,7 @@ export function planJoinNetwork(
 function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string | undefined {
   const myId = clusterViewOf(node)?.myId;
   const listedAddresses =
-    node.container?.cutOffFrom === undefined
+    node.container?.disconnectedFromNetwork === undefined
       ? sortedClusterMembersIn(snapshot)
           .filter((c) => c.node.id !== node.id)
           .flatMap((c) => c.view.peers.find((p) => p.id === myId)?.ip || [])
@@ -171,14 +173,14 @@ const IP_ADDRESS_PATTERN = /^(\d+\.){3}\d+$|:/;
 /** Describes why a node is not yet connected to its cluster or its master. */
 function describeMissingLink(currentSnapshot: TopologySnapshot, id: string): string | undefined {
   const node = currentSnapshot.nodes.find((n) => n.id === id);
-  if (node?.answer.kind === 'sentinel') return undefined;
-  if (node?.answer.kind !== 'data') return `${node?.name ?? id}: ${node?.container?.status ?? 'gone'}`;
-  const { cluster, replication } = node.answer;
+  if (node?.pollResult.kind === 'sentinel') return undefined;
+  if (node?.pollResult.kind !== 'data') return `${node?.name ?? id}: ${node?.container?.status ?? 'gone'}`;
+  const { cluster, replication } = node.pollResult;
   const disconnectedPeer = sortedClusterMembersIn(currentSnapshot).find(
     (c) => c.node.id !== id && c.view.peers.some((p) => p.id === cluster?.myId && !p.linkConnected),
   );
   if (disconnectedPeer) return `${disconnectedPeer.node.name} is not connected to ${node.name}`;
-  return replication.role === 'replica' && replication.link === 'down'
+  return replication.role === 'replica' && replication.linkStatus === 'down'
     ? `${node.name}: link down`
     : undefined;
 }
@@ -234,12 +236,12 @@ export function planPublishPort(
     ...waitAfterLastStep(members.map(announceHostnameStep), ALL_ANNOUNCE_HOSTNAME_CONDITION),
   ];
   if (steps.length === 0) return refuseRepair(text('Their ports are already published.'));
-  const costs = unpublishedNodes.length > 0 ? recreationCosts(unpublishedNodes) : [];
+  const sideEffects = unpublishedNodes.length > 0 ? recreationSideEffects(unpublishedNodes) : [];
   if (members.length > 0)
-    costs.push(
+    sideEffects.push(
       text('Clients in containers will also be redirected to 127.0.0.1, where they cannot reach the nodes.'),
     );
-  return createRepairPlan(repair, steps, costs);
+  return createRepairPlan(repair, steps, sideEffects);
 }
 
 /** Only clients use the host name. The nodes themselves keep using addresses. */
@@ -251,7 +253,7 @@ const announceHostnameStep = ({ ref }: AddressedClusterMember): RepairStep =>
 
 const ALL_ANNOUNCE_HOSTNAME_CONDITION: StepCondition = {
   what: text('Every node announces the others correctly'),
-  withinMs: HOSTNAME_GOSSIP_TIMEOUT_MS,
+  timeoutMs: HOSTNAME_GOSSIP_TIMEOUT_MS,
   describeUnmet: requireOfEveryMember(({ node, view }) => {
     const peer = view.peers.find((p) => p.hostname !== ANNOUNCED_LOOPBACK);
     return peer && `${node.name}: ${peer.ip}:${peer.port} is ${peer.hostname ?? '-'}`;
@@ -283,15 +285,15 @@ export function planRecreateContainers(
   if (nodes.length === 0)
     return refuseRepair(text('There is nothing to repair: these nodes do not load any module twice.'));
   const steps = changes.map(({ node, change }) => recreateStep(node, change));
-  return createRepairPlan(repair, steps, recreationCosts(nodes));
+  return createRepairPlan(repair, steps, recreationSideEffects(nodes));
 }
 
 /** Undefined if a node needs no change, because it loads no module twice. */
 function changeFor(repair: RecreationRepair, { evidence }: NodeSnapshot): ContainerChange | undefined {
   if (repair.kind === 'recreateWithVolume') return { kind: 'volume' };
   if (repair.kind === 'moveSentinelFile')
-    return { kind: 'sentinelFile', path: evidence?.file?.path ?? repair.path };
-  return evidence?.modules && { kind: 'modules', modules: evidence.modules };
+    return { kind: 'sentinelFile', path: evidence?.sentinelConfigFile?.path ?? repair.path };
+  return evidence?.duplicateModules && { kind: 'modules', modules: evidence.duplicateModules };
 }
 
 /** Why these nodes' containers cannot be re-created now; undefined if they can. */
@@ -315,7 +317,7 @@ function refuseIfRecreationLosesData(
 ): RepairRefusal | undefined {
   for (const node of nodes) {
     const { name, evidence } = node;
-    const masterAtStart = evidence?.followsAtStart;
+    const masterAtStart = evidence?.replicaOfAtStart;
     if (
       masterAtStart &&
       mayUpstreamReplaceData(findNodeAt(snapshot, masterAtStart.ip, masterAtStart.port), node, snapshot)
@@ -328,7 +330,7 @@ function refuseIfRecreationLosesData(
         ),
         text('Back up its data, then remove replicaof from its command or configuration file.'),
       );
-    if (evidence?.container?.deletedOnceStopped)
+    if (evidence?.container?.isAutoRemoved)
       return refuseRepair(
         text(
           '{0} was started with --rm: the engine would delete it, with its data, as soon as it stops',
@@ -358,16 +360,16 @@ function mayUpstreamReplaceData(
 }
 
 function recreateStep(node: NodeSnapshot, change: ContainerChange): RepairStep {
-  const isSentinel = node.intended === 'sentinel';
+  const isSentinel = node.intendedRole === 'sentinel';
   return {
     kind: 'recreate',
     change,
-    before: commandsBeforeStop(node),
+    commandsBeforeStop: commandsBeforeStop(node),
     what: text('The container of {0} is recreated with its data', node.name),
     node: toNodeRef(node),
     until: {
       what: text('{0} responds from its new container', node.name),
-      withinMs: RECREATE_TIMEOUT_MS,
+      timeoutMs: RECREATE_TIMEOUT_MS,
       describeUnmet: (currentSnapshot) => {
         const currentNode = currentSnapshot.nodes.find((o) => o.name === node.name);
         if (
@@ -383,7 +385,7 @@ function recreateStep(node: NodeSnapshot, change: ContainerChange): RepairStep {
 }
 
 /** What re-creating these nodes one after another costs. */
-function recreationCosts(nodes: readonly NodeSnapshot[]): Text[] {
+function recreationSideEffects(nodes: readonly NodeSnapshot[]): Text[] {
   const masters = nodes.filter((n) => observedRole(n) === 'master');
   return [
     text('Each node is unavailable while it restarts.'),
@@ -410,47 +412,46 @@ export function planRenewCertificates(
       manualStartOrUnpauseSteps(pausedNodes),
     );
   if (nodes.length === 0) return refuseRepair(text('None of these nodes exists any longer.'));
-  return createRepairPlan(repair, nodes.map(renewCertificateStep), renewalCosts(nodes));
+  return createRepairPlan(repair, nodes.map(renewCertificateStep), renewalSideEffects(nodes));
 }
 
 /**
  * Sentinels have no CONFIG command, and a node that does not answer cannot be told to reload, so both are restarted.
  * Stopped nodes stay stopped.
  */
-function reloadMethodOf({ answer, container }: NodeSnapshot): RenewCertificatesStep['how'] {
+function reloadMethodOf({ pollResult, container }: NodeSnapshot): RenewCertificatesStep['action'] {
   if (container?.state !== 'running') return 'atNextStart';
-  return answer.kind === 'data' ? 'reload' : 'restart';
+  return pollResult.kind === 'data' ? 'reload' : 'restart';
 }
 
 function renewCertificateStep(node: NodeSnapshot): RenewCertificatesStep {
   const reloadMethod = reloadMethodOf(node);
   return {
     kind: 'renewCertificates',
-    how: reloadMethod,
+    action: reloadMethod,
     what: text('{0} gets a new certificate', node.name),
     node: toNodeRef(node),
     ...(reloadMethod === 'atNextStart' ? {} : { until: nodeRespondsCondition(node) }),
   };
 }
 
-function renewalCosts(nodes: readonly NodeSnapshot[]): Text[] {
+function renewalSideEffects(nodes: readonly NodeSnapshot[]): Text[] {
   const nodesToRestart = nodes.filter((n) => reloadMethodOf(n) === 'restart');
   const authorityExpiries = nodes.flatMap(({ evidence }) =>
-    evidence?.certificate &&
-    evidence.certificate.authorityUntil - evidence.at < CERTIFICATE_EXPIRY_THRESHOLD_MS
-      ? evidence.certificate.authorityUntil
+    evidence?.certificate && evidence.certificate.caExpiresAt - evidence.at < CERTIFICATE_EXPIRY_THRESHOLD_MS
+      ? evidence.certificate.caExpiresAt
       : [],
   );
-  const costs = [text('Existing connections stay open; new ones use the new certificates.')];
+  const sideEffects = [text('Existing connections stay open; new ones use the new certificates.')];
   if (nodesToRestart.length > 0)
-    costs.push(text('These are restarted, one after another: {0}', joinNames(nodesToRestart)));
+    sideEffects.push(text('These are restarted, one after another: {0}', joinNames(nodesToRestart)));
   if (authorityExpiries.length > 0)
-    costs.push(
+    sideEffects.push(
       text(
         'The certificate authority (CA) is renewed too. Starting on {0}, clients that trust the old CA certificate need the new one. To get it, use {1}.',
         new Date(Math.min(...authorityExpiries)).toISOString().slice(0, 10),
         userActionTitle('getCaCertificate'),
       ),
     );
-  return costs;
+  return sideEffects;
 }

@@ -40,14 +40,14 @@ const MIN_MASTERS = 3;
  * met, or each has started without its nodes.conf and claimed the slots of its keys.
  */
 export function isClusterUnformed(nodes: readonly AddressedClusterMember[]): boolean {
-  if (nodes.length === 0 || nodes.some(({ self }) => self.masterId)) return false;
-  const isAlone = ({ view, self }: AddressedClusterMember) =>
+  if (nodes.length === 0 || nodes.some(({ ownEntry: self }) => self.masterId)) return false;
+  const isAlone = ({ view, ownEntry: self }: AddressedClusterMember) =>
     view.slotsAssigned < SLOT_COUNT && view.peers.every((p) => p === self || p.flags.includes('handshake'));
   if (nodes.some(hasKeys))
     return nodes.length > 1 && nodes.every((one) => isAlone(one) && (hasSlots(one) || !hasKeys(one)));
   if (nodes.every(({ view }) => view.slotsAssigned === 0)) return true;
   if (!nodes.every(isAlone)) return false;
-  const slots = nodes.flatMap(({ self }) => self.slots);
+  const slots = nodes.flatMap(({ ownEntry: self }) => self.slots);
   return countSlots(slots) === SLOT_COUNT && countSlots(mergeSlotRanges(slots, [])) === SLOT_COUNT;
 }
 
@@ -79,7 +79,9 @@ export function planCreateCluster(repair: Repair, snapshot: TopologySnapshot): R
   return {
     kind: 'choose',
     question: text('How many of these nodes should be masters?'),
-    preferred: nodes.some(({ node }) => node.evidence?.isMeantAsMaster) ? 'masters-only' : 'with-replicas',
+    defaultStrategy: nodes.some(({ node }) => node.evidence?.isMeantAsMaster)
+      ? 'masters-only'
+      : 'with-replicas',
     strategies: [
       {
         name: 'with-replicas',
@@ -112,7 +114,7 @@ function planCreationKeepingKeys(repair: Repair, nodes: readonly AddressedCluste
     ]),
     overwrites: [...masterByReplica].map(([copy, { node }]) => ({
       node: copy.node.id,
-      by: node.id,
+      sourceNodeId: node.id,
       needsConsent: true,
     })),
   };
@@ -131,7 +133,7 @@ const flushCopyStep = ([copy, original]: readonly [
     ['FLUSHALL', 'ASYNC'],
     ['CLUSTER', 'FLUSHSLOTS'],
   ],
-  unless: (snapshot) => {
+  whyMustNotRun: (snapshot) => {
     const currentOriginal = findNodeByRef(snapshot, original.ref);
     return currentOriginal && runIdOf(currentOriginal) === runIdOf(original.node)
       ? undefined
@@ -171,7 +173,7 @@ function joinSteps(nodes: readonly AddressedClusterMember[]): ManualStep[] {
 
 const hasKeys = ({ node }: AddressedClusterMember): boolean => keyCountOf(node) > 0;
 
-const hasSlots = ({ self }: AddressedClusterMember): boolean => self.slots.length > 0;
+const hasSlots = ({ ownEntry: self }: AddressedClusterMember): boolean => self.slots.length > 0;
 
 function chooseMasters(nodes: readonly AddressedClusterMember[]): readonly AddressedClusterMember[] {
   if (nodes.some(hasSlots)) return nodes.filter(hasSlots);
@@ -184,14 +186,18 @@ function chooseMasters(nodes: readonly AddressedClusterMember[]): readonly Addre
 /** The slots that each master gets in addition to its own. */
 function additionalSlotsOf(masters: readonly AddressedClusterMember[]): SlotRange[][] {
   if (!masters.some(hasSlots)) return splitSlotsEvenly(masters.length).map((range) => [range]);
-  const takenSlots = new Set(eachSlot(masters.flatMap(({ self }) => self.slots)));
+  const takenSlots = new Set(eachSlot(masters.flatMap(({ ownEntry: self }) => self.slots)));
   const freeSlots = [...eachSlot([[0, SLOT_COUNT - 1]])].filter((slot) => !takenSlots.has(slot));
-  const byFirstSlot = masters.toSorted((a, b) => (a.self.slots[0]?.[0] ?? 0) - (b.self.slots[0]?.[0] ?? 0));
+  const byFirstSlot = masters.toSorted(
+    (a, b) => (a.ownEntry.slots[0]?.[0] ?? 0) - (b.ownEntry.slots[0]?.[0] ?? 0),
+  );
   const owners = distributeUnownedSlots(
     freeSlots,
-    byFirstSlot.map(({ self }) => ({ id: self.id, slotCount: countSlots(self.slots) })),
+    byFirstSlot.map(({ ownEntry: self }) => ({ id: self.id, slotCount: countSlots(self.slots) })),
   );
-  return masters.map(({ self }) => toSlotRanges(freeSlots.filter((slot) => owners.get(slot) === self.id)));
+  return masters.map(({ ownEntry: self }) =>
+    toSlotRanges(freeSlots.filter((slot) => owners.get(slot) === self.id)),
+  );
 }
 
 /** @param masterByReplica the replicas whose master is already decided */
@@ -235,7 +241,7 @@ function creationSteps(
 
 const CLUSTER_IS_UP_CONDITION: StepCondition = {
   what: text('All nodes report that the cluster is up'),
-  withinMs: 30_000,
+  timeoutMs: 30_000,
   describeUnmet: requireOfEveryMember(({ node, view }) =>
     view.state !== 'ok' || view.slotsAssigned < SLOT_COUNT
       ? `${node.name}: cluster_state:${view.state}, cluster_slots_assigned:${view.slotsAssigned}`

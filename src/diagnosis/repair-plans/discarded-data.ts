@@ -82,7 +82,7 @@ export function guardPlanAgainstDataLoss(
     ...(plan.overwrites ?? []),
     ...[...links, ...linksMadeBy(plan.repair, plan.steps, snapshot).filter(needsComparison)].map((link) => ({
       node: link.node.id,
-      by: link.master.id,
+      sourceNodeId: link.master.id,
       needsConsent: replacedMasterLinks.includes(link),
     })),
   ];
@@ -94,12 +94,18 @@ export function guardPlanAgainstDataLoss(
     overwrites,
     steps: plan.steps.map((step) => ({
       ...step,
-      unless: (currentSnapshot) =>
-        step.unless?.(currentSnapshot) ?? refuseIfLinksLoseData(unforeseenRisks(step, currentSnapshot))?.why,
+      whyMustNotRun: (currentSnapshot) =>
+        step.whyMustNotRun?.(currentSnapshot) ??
+        refuseIfLinksLoseData(unforeseenRisks(step, currentSnapshot))?.why,
     })),
-    costs: [...plan.costs, ...losses, ...linksLosingKeys.map(describeLoss), ...overwriteBackupRemarks(names)],
+    sideEffects: [
+      ...plan.sideEffects,
+      ...losses,
+      ...linksLosingKeys.map(describeLoss),
+      ...overwriteBackupRemarks(names),
+    ],
     replicasLosingKeys: [...new Set([...linksLosingKeys, ...replacedMasterLinks])].map(({ node }) => node.id),
-    ...(losses.length > 0 && { losses }),
+    ...(losses.length > 0 && { lossesNeedingConsent: losses }),
   };
 }
 
@@ -126,10 +132,10 @@ function adviseKeepingData(
 ): ManualAdvice | undefined {
   const emptyMaster = links.find(
     ({ node, master }) =>
-      observedRole(node) === 'replica' && master.answer.kind === 'data' && keyCountOf(master) === 0,
+      observedRole(node) === 'replica' && master.pollResult.kind === 'data' && keyCountOf(master) === 0,
   )?.master;
   if (!emptyMaster) return undefined;
-  const respondingNodes = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
+  const respondingNodes = dataNodes(snapshot).filter(({ pollResult }) => pollResult.kind === 'data');
   const newMaster = respondingNodes.find((node) =>
     respondingNodes.every((other) => other === node || hasAllKeysOf(node, other)),
   );
@@ -143,7 +149,8 @@ function adviseKeepingData(
   );
   const newMasterRef = reachableMasterRef(snapshot, newMaster);
   // Sentinels would undo a change of roles that goes behind their backs.
-  if (snapshot.shape !== 'replication' || snapshot.maybeSentinels || newMasterRef.ip === '') return { next };
+  if (snapshot.shape !== 'replication' || snapshot.mayHaveSentinels || newMasterRef.ip === '')
+    return { next };
   const otherNodes = respondingNodes.filter((node) => node !== newMaster);
   return { next, manualSteps: manualPromotionSteps(newMasterRef, otherNodes) };
 }
@@ -155,7 +162,7 @@ function manualStepsWithBackups(
 ): ManualStep[] | undefined {
   const master = links[0]?.master;
   const areAllResponding = links.every(
-    (link) => link.node.answer.kind === 'data' && link.master.answer.kind === 'data',
+    (link) => link.node.pollResult.kind === 'data' && link.master.pollResult.kind === 'data',
   );
   const commands = master && areAllResponding ? toManualSteps(steps, master) : undefined;
   return (
@@ -185,12 +192,12 @@ const describeLoss = ({ node, master }: ReplicaMasterPair): Text =>
 
 function refuseIfLinksLoseData(links: readonly ReplicaMasterPair[]): RepairRefusal | undefined {
   for (const { node, master } of links) {
-    const silentNode = [node, master].find(({ answer }) => answer.kind !== 'data');
-    if (silentNode)
+    const unresponsiveNode = [node, master].find(({ pollResult }) => pollResult.kind !== 'data');
+    if (unresponsiveNode)
       return refuseRepair(
-        text('{0} is not responding', silentNode.name),
+        text('{0} is not responding', unresponsiveNode.name),
         undefined,
-        manualStartOrUnpauseSteps([silentNode]),
+        manualStartOrUnpauseSteps([unresponsiveNode]),
       );
     if (observedRole(node) === 'master')
       return refuseRepair(
@@ -230,7 +237,10 @@ function linksMadeBy(
       return linksTo(repair.master, ({ id }) => steps.some(({ node }) => node.id === id));
     case 'announcePublishedPorts':
     case 'stopAnnouncingMaster':
-      return linksTo(repair.master, ({ id, answer }) => id !== repair.master && answer.kind === 'data');
+      return linksTo(
+        repair.master,
+        ({ id, pollResult }) => id !== repair.master && pollResult.kind === 'data',
+      );
     case 'setMasterPassword':
     case 'setConfig':
     case 'fixAddress':
@@ -255,6 +265,6 @@ function needsComparison({ node, master }: ReplicaMasterPair): boolean {
     return observedRole(node) === 'master' && hasLostMostKeys(keyCountOf(master), keyCountOf(node));
   if (keyCountOf(node) > 0) return false;
   // It may lose its functions or indexes, or get back keys that were deleted there.
-  const mayHaveMore = node.answer.kind === 'data' && node.answer.server.mayHaveMoreThanKeys === true;
+  const mayHaveMore = node.pollResult.kind === 'data' && node.pollResult.server.mayHaveNonKeyData === true;
   return mayHaveMore || (keyCountOf(master) > 0 && shareReplicationHistory(node, master));
 }

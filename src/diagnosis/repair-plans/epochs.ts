@@ -47,18 +47,18 @@ export function distinctEpochSteps(snapshot: TopologySnapshot): RepairStep[] | u
   const [first] = duplicates;
   if (!first) return [];
   const highestEpoch = Math.max(
-    ...masters.map((master) => Math.max(master.view.currentEpoch, master.self.configEpoch)),
+    ...masters.map((master) => Math.max(master.view.currentEpoch, master.ownEntry.configEpoch)),
   );
-  if (first.self.configEpoch !== highestEpoch || highestEpoch === 0) return duplicates.map(bumpEpochStep);
+  if (first.ownEntry.configEpoch !== highestEpoch || highestEpoch === 0) return duplicates.map(bumpEpochStep);
   // A node that already has the highest epoch does not get a new one (cluster_legacy.c, CLUSTER BUMPEPOCH: STILL).
-  const lowerEpochMaster = masters.find((master) => master.self.configEpoch !== highestEpoch);
+  const lowerEpochMaster = masters.find((master) => master.ownEntry.configEpoch !== highestEpoch);
   return lowerEpochMaster && [lowerEpochMaster, ...duplicates].map(bumpEpochStep);
 }
 
 /** Masters whose epoch is also that of a master earlier in the list. */
 const mastersWithDuplicateEpoch = (masters: readonly AddressedClusterMember[]) =>
   masters.filter((master, i) =>
-    masters.slice(0, i).some((o) => o.self.configEpoch === master.self.configEpoch),
+    masters.slice(0, i).some((o) => o.ownEntry.configEpoch === master.ownEntry.configEpoch),
   );
 
 /** The names of two masters that claim the same slot. */
@@ -88,11 +88,12 @@ function bumpEpochStep(master: AddressedClusterMember): RepairStep {
 function epochPropagatedCondition(master: AddressedClusterMember): StepCondition {
   return {
     what: text('All masters know the new epoch of {0}', master.node.name),
-    withinMs: EPOCH_GOSSIP_TIMEOUT_MS,
+    timeoutMs: EPOCH_GOSSIP_TIMEOUT_MS,
     describeUnmet: (snapshot) => {
       const newEpoch =
-        sortedClusterMembersIn(snapshot).find((n) => n.self.id === master.self.id)?.self.configEpoch ?? 0;
-      if (newEpoch <= master.self.configEpoch)
+        sortedClusterMembersIn(snapshot).find((n) => n.ownEntry.id === master.ownEntry.id)?.ownEntry
+          .configEpoch ?? 0;
+      if (newEpoch <= master.ownEntry.configEpoch)
         return mastersWithDuplicateEpoch(respondingClusterMasters(snapshot)).length === 0
           ? undefined
           : `${master.node.name}: still epoch ${newEpoch}`;

@@ -10,14 +10,14 @@ export function findingKind({ id }: Pick<Finding, 'id'>): string {
  * The name that a person types for a finding, such as `two-masters-3f9a2c`. It depends on nothing but the finding's id
  * and nodes, so it does not pass to another finding when others come and go, as a position in a list would.
  */
-export function findingName(finding: Pick<Finding, 'id' | 'nodes'>): string {
+export function findingShortName(finding: Pick<Finding, 'id' | 'nodes'>): string {
   const identity = JSON.stringify([finding.id, finding.nodes.toSorted()]);
   return `${findingKind(finding)}-${fnv1a(identity).toString(16).padStart(8, '0').slice(0, 6)}`;
 }
 
 /** The id that a name stands for. Anything else is returned unchanged, and so is a name that two findings share. */
-export function findingIdOf(findings: readonly Finding[], nameOrId: string): string {
-  const [match, secondMatch] = findings.filter((finding) => findingName(finding) === nameOrId);
+export function resolveFindingId(findings: readonly Finding[], nameOrId: string): string {
+  const [match, secondMatch] = findings.filter((finding) => findingShortName(finding) === nameOrId);
   return match && !secondMatch ? match.id : nameOrId;
 }
 

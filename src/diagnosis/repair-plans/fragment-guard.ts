@@ -6,7 +6,7 @@ import { userActionTitle } from '../../core/model/user-actions';
 import { type RepairRefusal, refuseRepair } from './repair-plan';
 
 /** The repairs that would give a fragment slots, a quorum or a master that conflicts with those of the rest. */
-const UNSAFE_REPAIRS_BY_DOUBT: Readonly<Record<GroupingUncertainty['about'], readonly RepairKind[]>> = {
+const UNSAFE_REPAIRS_BY_DOUBT: Readonly<Record<GroupingUncertainty['kind'], readonly RepairKind[]>> = {
   cluster: ['coverSlots', 'agreeOnSlots', 'createCluster', 'takeOver'],
   master: ['takeOver', 'setQuorum'],
   sentinels: ['setQuorum', 'takeOver'],
@@ -18,8 +18,8 @@ export function refuseIfTopologyMayBeIncomplete(
   { kind }: Repair,
   snapshot: TopologySnapshot,
 ): RepairRefusal | undefined {
-  const { doubt, name } = snapshot;
-  if (!doubt || !UNSAFE_REPAIRS_BY_DOUBT[doubt.about].includes(kind)) return undefined;
+  const { groupingUncertainty: doubt, name } = snapshot;
+  if (!doubt || !UNSAFE_REPAIRS_BY_DOUBT[doubt.kind].includes(kind)) return undefined;
   return refuseRepair(
     text('{0} may be only a part of a larger topology, and this repair would split that topology', name),
     adviseOnMembership(snapshot, doubt),
@@ -27,7 +27,10 @@ export function refuseIfTopologyMayBeIncomplete(
 }
 
 /** Advice on how the user can state which servers belong to a topology. */
-export function adviseOnMembership(snapshot: TopologySnapshot, { containers }: GroupingUncertainty): Text {
+export function adviseOnMembership(
+  snapshot: TopologySnapshot,
+  { candidateContainerNames: containers }: GroupingUncertainty,
+): Text {
   const { nodes } = snapshot;
   if (!sourceHasAbility(snapshot, 'members'))
     return text('Specify the addresses of the other nodes too: {0}', 'redis://HOST:PORT,HOST:PORT');

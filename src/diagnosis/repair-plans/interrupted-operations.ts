@@ -1,4 +1,4 @@
-import { holdSettingCommand } from '../../core/model/copies/take-down-record';
+import { promotionBlockCommand } from '../../core/model/copies/shutdown-record';
 import { joinNames } from '../../core/model/node-names';
 import type { Repair } from '../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -6,7 +6,7 @@ import { text } from '../../core/model/text';
 import { keyCountOf, observedRole } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { toNodeRef } from '../../topologies/failover/failover-plan';
-import { isHoldInEffect } from '../../topologies/nodes/master-status';
+import { isPromotionBlockInEffect } from '../../topologies/nodes/master-status';
 import { mayHaveLastDataCopy } from '../../topologies/scaling/plan-removal';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import { formatRepairCommand, type RepairStep } from './repair-step';
@@ -23,12 +23,17 @@ export function planResolveInterruptedRecreation(
 ): RepairPlanResult {
   const steps: RepairStep[] = [];
   for (const node of snapshot.nodes.filter(({ id }) => repair.nodes.includes(id))) {
-    const leftover = node.evidence?.left;
+    const leftover = node.evidence?.leftoverContainer;
     if (!leftover) continue;
     const step = { kind: 'settle', node: toNodeRef(node) } as const;
     if (leftover.kind === 'replaced' && !leftover.hasOwnData) {
       const what = text('Removing {0}', leftover.name);
-      steps.push({ ...step, what, keep: 'new', shown: [`docker rm ${leftover.name}`] });
+      steps.push({
+        ...step,
+        what,
+        containerToKeep: 'new',
+        displayedCommands: [`docker rm ${leftover.name}`],
+      });
       continue;
     }
     if (leftover.kind === 'replaced' && !canRestoreOldContainer(node))
@@ -38,8 +43,8 @@ export function planResolveInterruptedRecreation(
     steps.push({
       ...step,
       what: text('The container {0}, which has the data, takes its place again', leftover.name),
-      keep: 'old',
-      shown: ['docker rm …', `docker rename ${leftover.name} …`, 'docker start …'],
+      containerToKeep: 'old',
+      displayedCommands: ['docker rm …', `docker rename ${leftover.name} …`, 'docker start …'],
       until: nodeRespondsCondition(node),
     });
   }
@@ -49,29 +54,32 @@ export function planResolveInterruptedRecreation(
 }
 
 /** The nodes on which we hold off a failover. */
-export const nodesWithFailoverHold = ({ nodes }: TopologySnapshot) =>
+export const nodesWithPromotionBlock = ({ nodes }: TopologySnapshot) =>
   nodes.flatMap((node) => {
-    const hold = node.evidence?.hold;
-    return hold && isHoldInEffect(hold, node) ? [{ node, hold }] : [];
+    const promotionBlock = node.evidence?.promotionBlock;
+    return promotionBlock && isPromotionBlockInEffect(promotionBlock, node)
+      ? [{ node, hold: promotionBlock }]
+      : [];
   });
 
 /** Restores the settings that were changed to hold off a failover. */
-export function planReleaseHolds(
+export function planReleasePromotionBlocks(
   repair: RepairOf<'releaseHolds'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
-  const holds = nodesWithFailoverHold(snapshot);
-  const [first] = holds;
+  const promotionBlocks = nodesWithPromotionBlock(snapshot);
+  const [first] = promotionBlocks;
   if (!first) return refuseRepair(text('This problem no longer exists.'));
-  const previewLines = holds.map(
-    ({ node, hold }) => `${node.name}: ${formatRepairCommand(holdSettingCommand(hold, hold.value))}`,
+  const previewLines = promotionBlocks.map(
+    ({ node, hold: promotionBlock }) =>
+      `${node.name}: ${formatRepairCommand(promotionBlockCommand(promotionBlock, promotionBlock.value))}`,
   );
   return createRepairPlan(repair, [
     {
       kind: 'release',
       what: text('Allowing failovers again'),
       node: toNodeRef(first.node),
-      shown: previewLines,
+      displayedCommands: previewLines,
     },
   ]);
 }
@@ -84,7 +92,12 @@ export function planFinishCreation(
   const [first] = nodes;
   if (state !== 'incomplete' || !first) return refuseRepair(text('This problem no longer exists.'));
   return createRepairPlan(repair, [
-    { kind: 'finishCreation', what: text('Finishing {0}', name), node: toNodeRef(first), shown: [] },
+    {
+      kind: 'finishCreation',
+      what: text('Finishing {0}', name),
+      node: toNodeRef(first),
+      displayedCommands: [],
+    },
   ]);
 }
 
@@ -97,7 +110,14 @@ export function planFinishChange(
   const previewLines = [`apply ${JSON.stringify(repair.request.fields)}`];
   return createRepairPlan(
     repair,
-    [{ kind: 'finishChange', what: text('Changing {0}', name), node: toNodeRef(first), shown: previewLines }],
+    [
+      {
+        kind: 'finishChange',
+        what: text('Changing {0}', name),
+        node: toNodeRef(first),
+        displayedCommands: previewLines,
+      },
+    ],
     [text('Nodes may be restarted, added or removed, as the change requires.')],
   );
 }
@@ -108,25 +128,32 @@ export function planResolveInterruptedAddition(
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
   const { addition } = repair;
-  const nodes = (snapshot.joining ?? []).filter((n) => n.addition === addition && n.state === 'abandoned');
+  const nodes = (snapshot.joiningNodes ?? []).filter(
+    (n) => n.additionId === addition && n.state === 'abandoned',
+  );
   const [first] = nodes;
   if (!first) return refuseRepair(text('This problem no longer exists.'));
   const names = joinNames(nodes);
   const containers = nodes.map(({ container }) => container.name).join(' ');
-  const node = toNodeRef({ ...first, answer: { kind: 'pending' } });
-  const step = { kind: 'endAddition', addition, node } as const;
+  const node = toNodeRef({ ...first, pollResult: { kind: 'pending' } });
+  const step = { kind: 'endAddition', additionId: addition, node } as const;
   const previewLines = [`docker rm -f ${containers}`, 'docker volume rm …'];
   const undoPlan = createRepairPlan(
     repair,
-    [{ ...step, how: 'undo', what: text('Removing {0}', names), shown: previewLines }],
+    [{ ...step, action: 'undo', what: text('Removing {0}', names), displayedCommands: previewLines }],
     [text('The containers and volumes of {0} are removed.', names)],
   );
-  if (nodes.length < first.planned) return undoPlan;
+  if (nodes.length < first.plannedNodeCount) return undoPlan;
   const finishPlan = createRepairPlan(repair, [
-    { ...step, how: 'finish', what: text('Adding {0}', names), shown: [`docker start ${containers}`] },
+    {
+      ...step,
+      action: 'finish',
+      what: text('Adding {0}', names),
+      displayedCommands: [`docker start ${containers}`],
+    },
   ]);
   const mayHoldOnlyCopy = nodes.some(
-    ({ intended, port }) => intended !== 'sentinel' && mayHaveLastDataCopy(snapshot, port),
+    ({ intendedRole: intended, port }) => intended !== 'sentinel' && mayHaveLastDataCopy(snapshot, port),
   );
   return {
     kind: 'choose',
@@ -135,6 +162,6 @@ export function planResolveInterruptedAddition(
       { name: 'undo', label: text('Undo: remove the new nodes'), plan: undoPlan },
       { name: 'finish', label: text('Finish: let the new nodes join'), plan: finishPlan },
     ],
-    preferred: mayHoldOnlyCopy ? undefined : 'undo',
+    defaultStrategy: mayHoldOnlyCopy ? undefined : 'undo',
   };
 }

@@ -21,9 +21,9 @@ const MAX_NAME_LENGTH = 63;
 
 export interface NodeConfigEdit {
   readonly node: NodeSnapshot;
-  readonly edit: Text;
+  readonly instruction: Text;
   /** The setting that the edit is about, and whether the repair itself changes that setting. */
-  readonly line?: { readonly name: string; readonly isRepaired: boolean } | undefined;
+  readonly setting?: { readonly name: string; readonly isRepaired: boolean } | undefined;
 }
 
 const networksIn = ({ evidence }: NodeSnapshot): readonly NetworkEvidence[] =>
@@ -38,7 +38,7 @@ export function containerNameInsteadOf(
   from: NodeSnapshot,
   to: NodeSnapshot,
 ): string | undefined {
-  const network = networksIn(to).find((one) => one.address === address && !one.isFixed)?.name;
+  const network = networksIn(to).find((one) => one.address === address && !one.isStatic)?.name;
   const name = to.container?.name;
   const isResolvable = network && !DEFAULT_NETWORKS.includes(network) && networksOf(from)?.includes(network);
   return isResolvable && name && name.length <= MAX_NAME_LENGTH ? name : undefined;
@@ -56,14 +56,14 @@ export interface ServerReference {
 export interface StableAddressContext {
   /** By network. */
   readonly subnets: ReadonlyMap<string, { readonly subnet: string; readonly gateway: string }>;
-  readonly serviceOf: (node: NodeSnapshot) => string | undefined;
+  readonly composeServiceOf: (node: NodeSnapshot) => string | undefined;
   readonly networksAfterRepair: (node: NodeSnapshot) => readonly string[];
 }
 
 /** Prefers names. If one link cannot use a name, all nodes get fixed addresses, or else one could take another's. */
 export class StableAddressPlanner {
   readonly #mustLeaveDefaultNetwork: boolean;
-  readonly #needsFixedAddresses: boolean;
+  readonly #needsStaticAddresses: boolean;
 
   /** @param keepsAllAddresses whether the nodes remember each other's addresses, as in a cluster */
   constructor(
@@ -77,7 +77,7 @@ export class StableAddressPlanner {
       ? snapshot.nodes.flatMap(networksIn)
       : transientLinks.map(({ network }) => network);
     this.#mustLeaveDefaultNetwork = networks.some(({ name }) => DEFAULT_NETWORKS.includes(name));
-    this.#needsFixedAddresses =
+    this.#needsStaticAddresses =
       keepsAllAddresses ||
       transientLinks.some(({ link, to, network }) => !this.#canUseName(link, to, network));
   }
@@ -85,8 +85,8 @@ export class StableAddressPlanner {
   hostFor(link: ServerReference): string {
     const transientTarget = this.#findTransientTarget(link);
     if (!transientTarget) return link.host;
-    return this.#needsFixedAddresses
-      ? this.#fixedAddress(transientTarget.to, transientTarget.network)
+    return this.#needsStaticAddresses
+      ? this.#staticAddress(transientTarget.to, transientTarget.network)
       : this.#nameOf(transientTarget.to);
   }
 
@@ -97,7 +97,7 @@ export class StableAddressPlanner {
     const dynamicAddresses = nodes.flatMap((node) =>
       networksIn(node)
         .filter(
-          ({ name, isFixed }) => this.#needsFixedAddresses && !isFixed && !DEFAULT_NETWORKS.includes(name),
+          ({ name, isStatic }) => this.#needsStaticAddresses && !isStatic && !DEFAULT_NETWORKS.includes(name),
         )
         .map((network) => ({ node, network })),
     );
@@ -106,13 +106,13 @@ export class StableAddressPlanner {
       userActionTitle('repair'),
     );
     return [
-      ...nodesToMove.map((node) => ({ node, edit: this.#createNetworkEdit() })),
-      ...nodesToMove.map((node) => ({ node, edit: this.#moveEdit(node) })),
-      ...(shape === 'cluster' ? nodesToMove.map((node) => ({ node, edit: relearnEdit })) : []),
+      ...nodesToMove.map((node) => ({ node, instruction: this.#createNetworkEdit() })),
+      ...nodesToMove.map((node) => ({ node, instruction: this.#moveEdit(node) })),
+      ...(shape === 'cluster' ? nodesToMove.map((node) => ({ node, instruction: relearnEdit })) : []),
       ...dynamicAddresses.flatMap(({ node, network }) => this.#subnetEdits(node, network)),
       ...dynamicAddresses.map(({ node, network: { address } }) => ({
         node,
-        edit: this.networkContext.serviceOf(node)
+        instruction: this.networkContext.composeServiceOf(node)
           ? text('add “ipv4_address: {0}” to its network', address)
           : text('start its container with “{0}”', `--ip ${address}`),
       })),
@@ -127,13 +127,13 @@ export class StableAddressPlanner {
     link: ServerReference,
   ): { link: ServerReference; to: NodeSnapshot; network: NetworkEvidence } | undefined {
     const node = findNodeAt(this.snapshot, link.host, link.port);
-    const owner = node?.evidence?.container?.networkOwner;
+    const owner = node?.evidence?.container?.networkContainerId;
     const to = this.snapshot.nodes.find(({ container }) => owner && container?.id === owner) ?? node;
     if (!to) return undefined;
     // A container's default host name is the start of its id.
     const isContainerId = !isIpAddress(link.host) && to.container?.id.slice(0, 12) === link.host;
     const network = networksIn(to).find(({ address }) => isContainerId || address === link.host);
-    return network && (isContainerId || !network.isFixed) ? { link, to, network } : undefined;
+    return network && (isContainerId || !network.isStatic) ? { link, to, network } : undefined;
   }
 
   #canUseName(
@@ -141,13 +141,13 @@ export class StableAddressPlanner {
     to: NodeSnapshot,
     { name }: NetworkEvidence,
   ): boolean {
-    const version = from.answer.kind === 'sentinel' ? serverVersionOf(from.answer.server) : undefined;
+    const version = from.pollResult.kind === 'sentinel' ? serverVersionOf(from.pollResult.server) : undefined;
     const isResolvable =
       this.networkContext.networksAfterRepair(from).includes(name) || networksOf(from)?.length === 0;
     return (
       isResolvable &&
       !savesAddresses &&
-      !from.evidence?.lookup?.blocks &&
+      !from.evidence?.dnsLookup?.wouldBlock &&
       !serverLacks(version, 'sentinelHostnames') &&
       this.#nameOf(to).length <= MAX_NAME_LENGTH
     );
@@ -155,7 +155,7 @@ export class StableAddressPlanner {
 
   /** The name of a scaled service leads to any of its containers. */
   #nameOf(node: NodeSnapshot): string {
-    const { serviceOf } = this.networkContext;
+    const { composeServiceOf: serviceOf } = this.networkContext;
     const service = serviceOf(node);
     const isServiceScaled = this.snapshot.nodes.some(
       (other) => other.container?.id !== node.container?.id && serviceOf(other) === service,
@@ -165,7 +165,7 @@ export class StableAddressPlanner {
       : (node.container?.name ?? node.name);
   }
 
-  #fixedAddress(node: NodeSnapshot, { name, address }: NetworkEvidence): string {
+  #staticAddress(node: NodeSnapshot, { name, address }: NetworkEvidence): string {
     return DEFAULT_NETWORKS.includes(name) ? this.#newAddress(node) : address;
   }
 
@@ -187,14 +187,14 @@ export class StableAddressPlanner {
   #createNetworkEdit(): Text {
     return text(
       'on the default network, addresses change and names are not resolved, so create another one for them and their clients: “{0}”',
-      `docker network create ${this.#needsFixedAddresses ? `--subnet ${this.#newSubnetPrefix}.0/24 ` : ''}${this.#newNetworkName}`,
+      `docker network create ${this.#needsStaticAddresses ? `--subnet ${this.#newSubnetPrefix}.0/24 ` : ''}${this.#newNetworkName}`,
     );
   }
 
   #moveEdit(node: NodeSnapshot): Text {
     const network = this.#newNetworkName;
-    const address = this.#needsFixedAddresses ? this.#newAddress(node) : undefined;
-    return this.networkContext.serviceOf(node)
+    const address = this.#needsStaticAddresses ? this.#newAddress(node) : undefined;
+    return this.networkContext.composeServiceOf(node)
       ? text(
           'replace “network_mode” with “{0}”, and declare that network as external',
           `networks: {${network}: {${address ? `ipv4_address: ${address}` : ''}}}`,
@@ -207,7 +207,7 @@ export class StableAddressPlanner {
     if (!currentSubnet) return [];
     const { subnet, gateway } = currentSubnet;
     const range = lastEighthOfSubnet(subnet);
-    const definition = this.networkContext.serviceOf(node)
+    const definition = this.networkContext.composeServiceOf(node)
       ? `ipam: {config: [{subnet: ${subnet}, gateway: ${gateway}, ip_range: ${range}}]}`
       : `docker network create --subnet ${subnet} --gateway ${gateway} --ip-range ${range} ${name}`;
     const edit = text(
@@ -215,6 +215,6 @@ export class StableAddressPlanner {
       name,
       definition,
     );
-    return [{ node, edit }];
+    return [{ node, instruction: edit }];
   }
 }

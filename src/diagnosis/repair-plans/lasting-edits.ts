@@ -33,9 +33,9 @@ type ConfigSourcesByNode = ReadonlyMap<string, ServerConfigSource>;
 type ConfigLine = Pick<PlannedSetting, 'name'> & Partial<Pick<PlannedSetting, 'values' | 'isPassword'>>;
 
 export interface PermanentConfigEdit {
-  readonly what: Text;
+  readonly instruction: Text;
   readonly nodeIds: readonly string[];
-  readonly line?: NodeConfigEdit['line'];
+  readonly setting?: NodeConfigEdit['setting'];
 }
 
 /** A setting for a node. `step` is undefined if the repair leaves it as it is. */
@@ -105,7 +105,7 @@ export function planPermanentEdits(
     wantedSettings.flatMap((one) => linkOf(one) ?? []),
     {
       subnets,
-      serviceOf: ({ id }) => sources.get(id)?.service,
+      composeServiceOf: ({ id }) => sources.get(id)?.composeService,
       networksAfterRepair: (node) => [
         ...(networksOf(node) ?? []),
         ...joinSteps.filter((step) => step.node.id === node.id).map(({ network }) => network),
@@ -123,22 +123,22 @@ export function planPermanentEdits(
       : [];
   const allEdits: NodeConfigEdit[] = [
     ...networkEdits,
-    ...nodesWithoutVolume.map(({ node }) => ({ node, edit: volumeEdit(node) })),
-    ...nodesWithoutVolume.map(({ node }) => ({ node, edit: reformClusterEdit() })),
+    ...nodesWithoutVolume.map(({ node }) => ({ node, instruction: volumeEdit(node) })),
+    ...nodesWithoutVolume.map(({ node }) => ({ node, instruction: reformClusterEdit() })),
     ...lineEdits,
     ...promotedNodes.flatMap((one) => editsFor({ ...one, setting: { name: 'replicaof' } }, addresses)),
     ...steps.flatMap((step) =>
       nodesWithId(step.node.id).flatMap(({ node, source }) =>
-        containerEdits(step, node, source).map((edit) => ({ node, edit })),
+        containerEdits(step, node, source).map((edit) => ({ node, instruction: edit })),
       ),
     ),
   ].filter(({ node }) => sources.has(node.id));
-  return groupBy(allEdits, ({ edit }) => render(edit)).map((sameEdits) => {
-    const names = new Set(sameEdits.map(({ node }) => sources.get(node.id)?.service ?? node.name));
+  return groupBy(allEdits, ({ instruction: edit }) => render(edit)).map((sameEdits) => {
+    const names = new Set(sameEdits.map(({ node }) => sources.get(node.id)?.composeService ?? node.name));
     return {
-      what: text('{0}: {1}', [...names].join(', '), sameEdits[0].edit),
+      instruction: text('{0}: {1}', [...names].join(', '), sameEdits[0].instruction),
       nodeIds: [...new Set(sameEdits.map(({ node }) => node.id))],
-      line: sameEdits.find(({ line }) => line?.isRepaired)?.line ?? sameEdits[0].line,
+      setting: sameEdits.find(({ setting: line }) => line?.isRepaired)?.setting ?? sameEdits[0].setting,
     };
   });
 }
@@ -153,7 +153,7 @@ function isReachedAtContainerAddress(
   const change = plannedSettings.find((one) => one.node === node && one.setting.name === name);
   const currentIp = isCluster ? node.evidence?.config?.announceIp : settingOf(node, name);
   const announcedIp = change ? change.setting.values?.[0] : currentIp;
-  return node.intended !== 'sentinel' && (!announcedIp || announcedIp === node.container?.ip);
+  return node.intendedRole !== 'sentinel' && (!announcedIp || announcedIp === node.container?.ip);
 }
 
 function settingsOf(
@@ -171,7 +171,7 @@ function settingsOf(
 /** Stopped nodes have to follow the successor too. The old master would otherwise come back as a second one. */
 function settingsAfterTakeOver(
   node: NodeSnapshot,
-  { options, file }: ServerConfigSource,
+  { optionsAsConfigLines: options, configFile: file }: ServerConfigSource,
   { id, ip, port }: RepairStep['node'],
   snapshot: TopologySnapshot,
 ): ConfigLine[] {
@@ -181,7 +181,7 @@ function settingsAfterTakeOver(
   const replicaOfLine: ConfigLine = { name: 'replicaof', values: [ip, String(port)] };
   const successor = snapshot.nodes.find((one) => one.id === id);
   if (successor && masterOf(successor, snapshot)?.id === node.id) {
-    const { unnamed = 'open' } = successor.evidence?.config?.access ?? {};
+    const { defaultUserAccess: unnamed = 'open' } = successor.evidence?.config?.authRules ?? {};
     const lacksLogin = unnamed !== 'open' && !hasLine('masterauth');
     return [replicaOfLine, ...(lacksLogin ? [{ name: 'masterauth', values: [], isPassword: true }] : [])];
   }
@@ -190,7 +190,10 @@ function settingsAfterTakeOver(
 }
 
 /** In a file, the quorum is the last word of the monitor line. */
-function toFileLine(setting: ConfigLine, { options, file }: ServerConfigSource): ConfigLine {
+function toFileLine(
+  setting: ConfigLine,
+  { optionsAsConfigLines: options, configFile: file }: ServerConfigSource,
+): ConfigLine {
   if (!setting.name.startsWith('sentinel quorum ')) return setting;
   const name = setting.name.replace('quorum', 'monitor');
   const line = findLine(options, name) ?? findLine(file?.content ?? '', name);
@@ -198,7 +201,10 @@ function toFileLine(setting: ConfigLine, { options, file }: ServerConfigSource):
 }
 
 /** The masters that a source names. A sentinel that resolves names may have saved an address in place of one. */
-function configuredMasterLines({ options, file }: ServerConfigSource): ConfigLine[] {
+function configuredMasterLines({
+  optionsAsConfigLines: options,
+  configFile: file,
+}: ServerConfigSource): ConfigLine[] {
   const content = `${file?.content ?? ''}\n${options}`;
   const hidesNames = findLine(content, RESOLVE_HOSTNAMES_LINE.name)?.values[0] === 'yes';
   const monitors = hidesNames ? [] : (content.match(/^sentinel monitor \S+/gm) ?? []);
@@ -215,10 +221,10 @@ function linkOf({
 }: WantedSetting): ServerReference | undefined {
   if (!/^(replicaof|sentinel monitor)/.test(name) || host === undefined || port === undefined)
     return undefined;
-  const path = source.file?.path ?? '';
+  const path = source.configFile?.path ?? '';
   // A sentinel replaces its file, which it cannot do if only that file is mounted.
   const savesAddresses =
-    node.intended === 'sentinel' &&
+    node.intendedRole === 'sentinel' &&
     survivesRecreation(path, node) &&
     mountOf(path, node)?.destination !== path;
   return { from: node, host, port: Number(port), savesAddresses };
@@ -227,8 +233,8 @@ function linkOf({
 const isSavedByServer = ({ node, source, step }: WantedSetting): boolean =>
   step?.kind === 'command' &&
   writesConfigFile(step) &&
-  !step.obstacle &&
-  survivesRecreation(step.savesTo ?? source.file?.path ?? '', node);
+  !step.configSaveObstacle &&
+  survivesRecreation(step.configFilePath ?? source.configFile?.path ?? '', node);
 
 const RESOLVE_HOSTNAMES_LINE: ConfigLine = { name: 'sentinel resolve-hostnames', values: ['yes'] };
 
@@ -244,12 +250,12 @@ function editsFor(wantedSetting: WantedSetting, addresses: StableAddressPlanner)
     needsLookup ? lineEdit(RESOLVE_HOSTNAMES_LINE, node, source) : undefined,
     lineEdit(permanentSetting, node, isSaved ? sourceAfterSaving(setting, source) : source),
   ].filter((edit) => edit !== undefined);
-  const isInFile = edits.length > 0 && !findLine(source.options, setting.name);
+  const isInFile = edits.length > 0 && !findLine(source.optionsAsConfigLines, setting.name);
   const line = { name: setting.name, isRepaired: step !== undefined };
   return [...edits, ...(isInFile ? followUpsOfFileEdit(node, source) : [])].map((edit) => ({
     node,
-    edit,
-    line,
+    instruction: edit,
+    setting: line,
   }));
 }
 
@@ -258,9 +264,11 @@ function editsFor(wantedSetting: WantedSetting, addresses: StableAddressPlanner)
  * changes that link.
  */
 export const withoutOverruledEdits = (edits: readonly PermanentConfigEdit[]): PermanentConfigEdit[] =>
-  edits.filter(({ line, nodeIds }) => {
+  edits.filter(({ setting: line, nodeIds }) => {
     const isRepairedOn = (id: string): boolean =>
-      edits.some((one) => one.line?.isRepaired && one.line.name === line?.name && one.nodeIds.includes(id));
+      edits.some(
+        (one) => one.setting?.isRepaired && one.setting.name === line?.name && one.nodeIds.includes(id),
+      );
     return !line || line.isRepaired || !nodeIds.every(isRepairedOn);
   });
 
@@ -269,18 +277,21 @@ function sourceAfterSaving(
   { name, values = [] }: ConfigLine,
   source: ServerConfigSource,
 ): ServerConfigSource {
-  if (!source.file) return source;
-  const { path, content } = source.file;
+  if (!source.configFile) return source;
+  const { path, content } = source.configFile;
   const lines = content.trimEnd().split('\n');
   const index = (findLine(content, name)?.number ?? lines.length + 1) - 1;
   return {
     ...source,
-    file: { path, content: lines.toSpliced(index, 1, [name, ...values].join(' ')).join('\n') },
+    configFile: { path, content: lines.toSpliced(index, 1, [name, ...values].join(' ')).join('\n') },
   };
 }
 
 /** The further steps that make an edit reach the next container, if its file is not mounted from the host. */
-function followUpsOfFileEdit(node: NodeSnapshot, { file, service }: ServerConfigSource): Text[] {
+function followUpsOfFileEdit(
+  node: NodeSnapshot,
+  { configFile: file, composeService: service }: ServerConfigSource,
+): Text[] {
   const mount = file && mountOf(file.path, node);
   const image = node.evidence?.container?.image;
   if (!file || mount?.type === 'bind') return [];
@@ -302,7 +313,7 @@ function lineEdit(
   node: NodeSnapshot,
   source: ServerConfigSource,
 ): Text | undefined {
-  const { options, file } = source;
+  const { optionsAsConfigLines: options, configFile: file } = source;
   // Options override the file.
   const targetFile = findLine(options, name) ? undefined : file;
   const oldLine = findLine(targetFile?.content ?? options, name);

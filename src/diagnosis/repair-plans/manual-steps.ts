@@ -33,7 +33,7 @@ export function manualStartOrUnpauseSteps(nodes: readonly NodeSnapshot[]): Manua
   return (['start', 'unpause'] as const).flatMap((command): ManualStep[] => {
     const state = command === 'start' ? 'exited' : 'paused';
     const nodesInState = nodes.filter(
-      ({ container }) => container?.state === state && !container.machineIsAway,
+      ({ container }) => container?.state === state && !container.isMachineUnreachable,
     );
     return nodesInState.length > 0
       ? [{ kind: 'lab', command, args: nodesInState.map(({ name }) => name) }]
@@ -51,11 +51,11 @@ export const refuseAsNotResponding = (
 
 /** Refuses a repair that has to reconfigure every one of these nodes, unless all respond. */
 export function refuseUnlessAllRespond(nodes: readonly NodeSnapshot[]): RepairRefusal | undefined {
-  const silentNode = nodes.find(({ answer }) => answer.kind !== 'data');
-  if (!silentNode) return undefined;
+  const unresponsiveNode = nodes.find(({ pollResult }) => pollResult.kind !== 'data');
+  if (!unresponsiveNode) return undefined;
   const why = text(
     '{0} is not responding, but this operation has to reconfigure every node',
-    silentNode.name,
+    unresponsiveNode.name,
   );
   return refuseRepair(why, undefined, manualStartOrUnpauseSteps(nodes));
 }
@@ -72,7 +72,7 @@ export function toManualSteps(steps: readonly RepairStep[], master: NodeSnapshot
       return [{ kind: 'docker', node, args: ['network', 'connect', ...address, step.network] }];
     }
     if (step.kind !== 'command') return undefined;
-    const user = master.evidence?.client?.user;
+    const user = master.evidence?.cliAccess?.user;
     return step.commands.flatMap((command): ManualStep[] => [
       ...(command.includes(PASSWORD_PLACEHOLDER) && user !== undefined
         ? [{ kind: 'send', node, command: ['CONFIG', 'SET', 'masteruser', user] } as const]
@@ -93,7 +93,7 @@ export const passwordPromptLine = (variable: string, prompt: string): string =>
 
 const LOGIN_VARIABLE = 'REDISCLI_AUTH';
 
-export const LOGIN_PROMPT_LINE = passwordPromptLine(LOGIN_VARIABLE, 'Password');
+export const PASSWORD_PROMPT_SHELL_LINE = passwordPromptLine(LOGIN_VARIABLE, 'Password');
 
 const LINK_PASSWORD_VARIABLE = 'LINK_PASSWORD';
 
@@ -115,12 +115,14 @@ export function manualShellCommandsOf(
   const needsLogin = steps.some(
     (step) =>
       (step.kind === 'send' || step.kind === 'saveCopy') &&
-      (nodeOf(step, topology)?.evidence?.client?.needsPassword ||
+      (nodeOf(step, topology)?.evidence?.cliAccess?.needsPassword ||
         (step.kind === 'send' && step.command.includes(PASSWORD_PLACEHOLDER) && !step.passwordUser)),
   );
   const [user] = steps.flatMap((step) => (step.kind === 'send' ? (step.passwordUser ?? []) : []));
   const prompts = [
-    ...(needsLogin ? [passwordFromPodLine(LOGIN_VARIABLE, mastersOf(topology)) ?? LOGIN_PROMPT_LINE] : []),
+    ...(needsLogin
+      ? [passwordFromPodLine(LOGIN_VARIABLE, mastersOf(topology)) ?? PASSWORD_PROMPT_SHELL_LINE]
+      : []),
     ...(user === undefined
       ? []
       : [passwordPromptLine(LINK_PASSWORD_VARIABLE, `Password of the user ${user}`)]),
@@ -151,8 +153,8 @@ const nodeOf = (step: { readonly node: string }, { nodes }: TopologySnapshot): N
   nodes.find(({ id }) => id === step.node);
 
 /** How the user reaches the engine of a topology from a shell. */
-export const shellAccessOf = ({ nodes }: TopologySnapshot): Partial<CliAccessEvidence> =>
-  nodes.find(({ evidence }) => evidence?.client)?.evidence?.client ?? {};
+export const cliAccessEvidenceOf = ({ nodes }: TopologySnapshot): Partial<CliAccessEvidence> =>
+  nodes.find(({ evidence }) => evidence?.cliAccess)?.evidence?.cliAccess ?? {};
 
 /** A call of our command line for a topology. */
 export const topologyLabCommandLine = (
@@ -165,13 +167,13 @@ export const topologyLabCommandLine = (
     command,
     topology.name,
     ...args,
-    ...(shellAccessOf(topology).engineOptions ?? []),
+    ...(cliAccessEvidenceOf(topology).engineOptions ?? []),
   );
 
 function shellLinesOf(step: ManualStep, topology: TopologySnapshot): string[] | undefined {
   if (step.kind === 'lab') return [topologyLabCommandLine(topology, step.command, ...step.args)];
   const node = nodeOf(step, topology);
-  const client = node?.evidence?.client;
+  const client = node?.evidence?.cliAccess;
   if (!node || !client) return undefined;
   switch (step.kind) {
     case 'docker':
@@ -198,13 +200,13 @@ function shellLinesOf(step: ManualStep, topology: TopologySnapshot): string[] | 
 }
 
 /** The client that comes with a node's image. */
-export const redisCliNameOf = ({ answer }: NodeSnapshot): string =>
-  'server' in answer && answer.server?.product === 'valkey' ? 'valkey-cli' : 'redis-cli';
+export const redisCliNameOf = ({ pollResult }: NodeSnapshot): string =>
+  'server' in pollResult && pollResult.server?.product === 'valkey' ? 'valkey-cli' : 'redis-cli';
 
 /** With `-e`, the client fails if the server replies with an error. */
 function clientLine(
   node: NodeSnapshot,
-  { docker, options, needsPassword }: CliAccessEvidence,
+  { docker, redisCliOptions: options, needsPassword }: CliAccessEvidence,
   readsInput = false,
 ): string {
   const { container, pod } = node;

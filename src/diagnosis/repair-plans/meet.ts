@@ -28,7 +28,7 @@ export function planReintroduceNodes(
   const memberWithoutAddress = nodes.find((n) => n.ref.ip === '');
   const [member] = nodes.filter(({ ref, view }) => ref.ip !== '' && view.peers.length > 1);
   // Behind a port forward, a new node has no known address, but it can go to the others.
-  const isNew = ({ node, view, self }: AddressedClusterMember): boolean =>
+  const isNew = ({ node, view, ownEntry: self }: AddressedClusterMember): boolean =>
     view.peers.length === 1 && keyCountOf(node) === 0 && self.slots.length === 0;
   if (memberWithoutAddress && member && isNew(memberWithoutAddress))
     return createRepairPlan(
@@ -46,11 +46,11 @@ export function planReintroduceNodes(
     ? meetMastersFirstSteps(nodes, repair.nodes)
     : clusterMeetSteps(nodes, repair.nodes);
   const steps = [...meetings, ...findStaleReplicationLinks(nodes).map(reconnectStep)];
-  const notes = steps.flatMap(({ until }) => until?.repeatsBecause ?? []);
+  const notes = steps.flatMap(({ until }) => until?.repeatReason ?? []);
   return steps.length > 0
     ? {
         ...createRepairPlan(repair, steps, notes),
-        routineCosts: notes,
+        routineSideEffects: notes,
         overwrites: overwritesOfContestedSlots(nodes),
       }
     : refuseRepair(text('All nodes know each other’s current addresses.'));
@@ -67,7 +67,7 @@ function meetMastersFirstSteps(
   nodes: readonly AddressedClusterMember[],
   forcedIds: readonly string[],
 ): CommandStep[] {
-  const masters = nodes.filter(({ self }) => self.slots.length > 0);
+  const masters = nodes.filter(({ ownEntry: self }) => self.slots.length > 0);
   const [initiator] = masters;
   const replicas = nodes.filter((one) => !masters.includes(one));
   if (!initiator || replicas.length === 0 || masters.every((a) => masters.every((b) => isLinked(a, b))))
@@ -77,14 +77,18 @@ function meetMastersFirstSteps(
   );
   const masterSteps = clusterMeetSteps(masters, forcedIds);
   return [
-    ...masterSteps.map((step) => (step === masterSteps.at(-1) ? { ...step, restMs: 3 * timeoutMs } : step)),
+    ...masterSteps.map((step) =>
+      step === masterSteps.at(-1) ? { ...step, delayAfterMs: 3 * timeoutMs } : step,
+    ),
     ...waitAfterLastStep([clusterMeetStep(initiator, replicas)], ALL_LINKED_CONDITION),
   ];
 }
 
 export const claimSameSlot = (a: AddressedClusterMember, b: AddressedClusterMember): boolean =>
   a !== b &&
-  a.self.slots.some(([first, last]) => b.self.slots.some(([from, to]) => first <= to && from <= last));
+  a.ownEntry.slots.some(([first, last]) =>
+    b.ownEntry.slots.some(([from, to]) => first <= to && from <= last),
+  );
 
 /**
  * When two masters that claim a slot meet, the one with the lower epoch deletes its keys. That epoch tells which data is
@@ -95,11 +99,13 @@ export const overwritesOfContestedSlots = (nodes: readonly AddressedClusterMembe
     .filter(({ node }) => keyCountOf(node) > 0)
     .flatMap((loser) =>
       nodes
-        .filter((other) => other.self.configEpoch >= loser.self.configEpoch && claimSameSlot(loser, other))
+        .filter(
+          (other) => other.ownEntry.configEpoch >= loser.ownEntry.configEpoch && claimSameSlot(loser, other),
+        )
         .map(({ node, view }) => ({
           node: loser.node.id,
-          by: node.id,
-          needsConsent: !peersById(view).has(loser.self.id),
+          sourceNodeId: node.id,
+          needsConsent: !peersById(view).has(loser.ownEntry.id),
         })),
     );
 
@@ -119,17 +125,17 @@ export function clusterMeetSteps(
   );
   const [first] = others;
   // A node learns its own address, which it gives to clients, only by being met.
-  const hasMoved = initiator.self.ip !== '' && !isCurrentAddress(initiator.self.ip, initiator);
+  const hasMoved = initiator.ownEntry.ip !== '' && !isCurrentAddress(initiator.ownEntry.ip, initiator);
   // Gossip does not restore an address that was dropped because another node answered there.
   const peersWithDroppedAddress = ({ view }: AddressedClusterMember) =>
-    others.filter(({ self }) => peersById(view).get(self.id)?.flags.includes('noaddr'));
+    others.filter(({ ownEntry: self }) => peersById(view).get(self.id)?.flags.includes('noaddr'));
   const steps = [
     ...(first && hasMoved ? [clusterMeetStep(first, [initiator])] : []),
     ...others.map((node) => clusterMeetStep(node, peersWithDroppedAddress(node))),
     clusterMeetStep(initiator, targets),
   ].filter(({ commands }) => commands.length > 0);
   const wasForgotten = (target: AddressedClusterMember): boolean =>
-    peersById(target.view).has(initiator.self.id) && !peersById(initiator.view).has(target.self.id);
+    peersById(target.view).has(initiator.ownEntry.id) && !peersById(initiator.view).has(target.ownEntry.id);
   return waitAfterLastStep(
     steps,
     targets.some(wasForgotten) ? LINKED_AFTER_FORGET_BAN_CONDITION : ALL_LINKED_CONDITION,
@@ -143,7 +149,7 @@ export const clusterMeetStep = (
   kind: 'command',
   what: text('{0} meets {1}', initiator.node.name, targets.map((g) => g.node.name).join(', ')),
   node: initiator.ref,
-  commands: targets.map(({ node, ref: { ip, port }, self }): RedisCommand => {
+  commands: targets.map(({ node, ref: { ip, port }, ownEntry: self }): RedisCommand => {
     // A node lists itself with the bus port that it announces, on which it need not listen at its own address.
     const busPort = settingValueOf(node, 'cluster-announce-bus-port')
       ? Number(settingValueOf(node, 'cluster-port') ?? 0)
@@ -156,7 +162,7 @@ export const clusterMeetStep = (
 const ALL_LINKED_CONDITION: StepCondition = {
   what: text('All nodes know each other’s current addresses'),
   // Gossip changes the address of a node only once it counts as failing, which takes a node timeout.
-  withinMs: 30_000,
+  timeoutMs: 30_000,
   describeUnmet: (snapshot) => {
     const members = sortedClusterMembersIn(snapshot);
     for (const from of members)
@@ -174,19 +180,19 @@ const FORGET_BAN_DURATION_MS = 60_000;
 
 const LINKED_AFTER_FORGET_BAN_CONDITION: StepCondition = {
   ...ALL_LINKED_CONDITION,
-  withinMs: FORGET_BAN_DURATION_MS + ALL_LINKED_CONDITION.withinMs,
-  repeatsBecause: text('Nodes ignore a node for a minute after CLUSTER FORGET, so this may take that long'),
+  timeoutMs: FORGET_BAN_DURATION_MS + ALL_LINKED_CONDITION.timeoutMs,
+  repeatReason: text('Nodes ignore a node for a minute after CLUSTER FORGET, so this may take that long'),
 };
 
 /** Whether a node has a link to another one at its current address. */
 function isLinked(from: AddressedClusterMember, to: AddressedClusterMember): boolean {
-  const peer = from.view.peers.find((p) => p.id === to.self.id);
+  const peer = from.view.peers.find((p) => p.id === to.ownEntry.id);
   return from === to || (peer?.linkConnected === true && isCurrentAddress(peer.ip, to));
 }
 
 function isCurrentAddress(
   host: string,
-  { ref, self, node: { evidence }, isOnHost }: AddressedClusterMember,
+  { ref, ownEntry: self, node: { evidence }, runsOnHost: isOnHost }: AddressedClusterMember,
 ): boolean {
   if (host === '') return false;
   if (host === ref.ip || host === evidence?.config?.announceIp || isOnHost?.(host)) return true;
@@ -203,11 +209,11 @@ interface StaleReplicationLink {
 /** Replicas that look for their master at an address that it no longer has. */
 export function findStaleReplicationLinks(nodes: readonly AddressedClusterMember[]): StaleReplicationLink[] {
   return nodes.flatMap((replica) => {
-    const { answer } = replica.node;
-    if (answer.kind !== 'data' || answer.replication.role !== 'replica') return [];
-    const { link, syncInProgress, masterHost: host } = answer.replication;
+    const { pollResult } = replica.node;
+    if (pollResult.kind !== 'data' || pollResult.replication.role !== 'replica') return [];
+    const { linkStatus: link, syncInProgress, masterHost: host } = pollResult.replication;
     if (link === 'up' || syncInProgress) return [];
-    const master = nodes.find(({ self }) => self.id === replica.self.masterId);
+    const master = nodes.find(({ ownEntry: self }) => self.id === replica.ownEntry.masterId);
     const isOnOtherAddress = master && master.ref.ip !== replica.ref.ip;
     return isOnOtherAddress && !isCurrentAddress(host, master) ? [{ replica, master, host }] : [];
   });
@@ -218,7 +224,7 @@ const reconnectStep = ({ replica, master }: StaleReplicationLink): CommandStep =
   kind: 'command',
   what: text('{0} connects to {1} at its current address', replica.node.name, master.node.name),
   node: replica.ref,
-  commands: [['CLUSTER', 'REPLICATE', master.self.id]],
+  commands: [['CLUSTER', 'REPLICATE', master.ownEntry.id]],
   // The cluster may have elected a new master as soon as its nodes met.
-  forgives: ['ERR To set a master', 'ERR I can only replicate'],
+  ignoredErrorPrefixes: ['ERR To set a master', 'ERR I can only replicate'],
 });

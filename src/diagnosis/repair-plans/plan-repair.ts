@@ -16,7 +16,7 @@ import { refuseIfTopologyMayBeIncomplete } from './fragment-guard';
 import {
   planFinishChange,
   planFinishCreation,
-  planReleaseHolds,
+  planReleasePromotionBlocks,
   planResolveInterruptedAddition,
   planResolveInterruptedRecreation,
 } from './interrupted-operations';
@@ -56,7 +56,7 @@ export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): R
  * Plans a repair: which commands go to which node, or why it is refused. Pure: the same snapshot and counts always give
  * the same plan.
  * @param keyCounts counts for the slots that `slotsNeedingKeyCounts` returns
- * @param networksWithoutFixedIps the networks in which the engine allows no fixed addresses, for `fixAddress`
+ * @param networksWithoutStaticIps the networks in which the engine allows no fixed addresses, for `fixAddress`
  * @param
  * outdatedNodeIds the stopped nodes whose files lack recent writes, for `startNodes`
  */
@@ -64,34 +64,34 @@ export function planRepair(
   repair: Repair,
   snapshot: TopologySnapshot,
   keyCounts: SlotKeyCountsByNode,
-  networksWithoutFixedIps: readonly string[] = [],
+  networksWithoutStaticIps: readonly string[] = [],
   outdatedNodeIds: readonly string[] = [],
 ): RepairPlanResult {
   const planResult =
     refuseIfTopologyMayBeIncomplete(repair, snapshot) ??
-    plannerOf(repair.kind)(repair, snapshot, { keys: keyCounts, networksWithoutFixedIps, outdatedNodeIds });
+    plannerOf(repair.kind)(repair, snapshot, { keyCounts, networksWithoutStaticIps, outdatedNodeIds });
   return mapRepairPlans(planResult, (plan) => guardPlanAgainstDataLoss(plan, snapshot));
 }
 
 /** The facts that some planners need besides the snapshot. */
 interface PlanningInputs {
-  readonly keys: SlotKeyCountsByNode;
-  readonly networksWithoutFixedIps: readonly string[];
+  readonly keyCounts: SlotKeyCountsByNode;
+  readonly networksWithoutStaticIps: readonly string[];
   readonly outdatedNodeIds: readonly string[];
 }
 
-type Planner<Kind extends RepairKind> = (
+type RepairPlanner<Kind extends RepairKind> = (
   repair: RepairOf<Kind>,
   snapshot: TopologySnapshot,
   inputs: PlanningInputs,
 ) => RepairPlanResult;
 
-const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
+const PLANNERS: { readonly [Kind in RepairKind]: RepairPlanner<Kind> } = {
   createCluster: planCreateCluster,
   renewSentinelIds: planRenewSentinelIds,
-  coverSlots: (repair, snapshot, { keys }) => planSlotOwners(repair, snapshot, keys),
-  agreeOnSlots: (repair, snapshot, { keys }) => planSlotOwners(repair, snapshot, keys),
-  closeSlots: (repair, snapshot, { keys }) => planCloseSlots(repair, snapshot, keys),
+  coverSlots: (repair, snapshot, { keyCounts: keys }) => planSlotOwners(repair, snapshot, keys),
+  agreeOnSlots: (repair, snapshot, { keyCounts: keys }) => planSlotOwners(repair, snapshot, keys),
+  closeSlots: (repair, snapshot, { keyCounts: keys }) => planCloseSlots(repair, snapshot, keys),
   returnKeys: planReturnKeys,
   separateEpochs: planSeparateEpochs,
   forgetNodes: planForgetNodes,
@@ -111,7 +111,7 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   setSentinelPassword: planSentinelSettings,
   repoint: planRepointReplicas,
   settleContainers: planResolveInterruptedRecreation,
-  releaseHolds: planReleaseHolds,
+  releaseHolds: planReleasePromotionBlocks,
   finishCreation: planFinishCreation,
   finishChange: planFinishChange,
   settleAddition: planResolveInterruptedAddition,
@@ -121,8 +121,8 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   moveSentinelFile: planRecreateContainers,
   recreateWithVolume: planRecreateContainers,
   loadModulesOnce: planRecreateContainers,
-  fixAddress: (repair, snapshot, { networksWithoutFixedIps }) =>
-    planFixAddress(repair, snapshot, networksWithoutFixedIps),
+  fixAddress: (repair, snapshot, { networksWithoutStaticIps }) =>
+    planFixAddress(repair, snapshot, networksWithoutStaticIps),
   publishPort: planPublishPort,
   joinNetwork: planJoinNetwork,
   renewCertificates: planRenewCertificates,
@@ -136,4 +136,4 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   enablePersistence: planServerSettings,
 };
 
-const plannerOf = <Kind extends RepairKind>(kind: Kind): Planner<Kind> => PLANNERS[kind];
+const plannerOf = <Kind extends RepairKind>(kind: Kind): RepairPlanner<Kind> => PLANNERS[kind];

@@ -19,17 +19,17 @@ export interface RepairPlan {
   readonly repair: Repair;
   readonly steps: readonly RepairStep[];
   /** The costs and risks of the repair, one sentence each. */
-  readonly costs: readonly Text[];
+  readonly sideEffects: readonly Text[];
   /** Ids of the replicas that will have fewer keys afterwards. */
   readonly replicasLosingKeys?: readonly string[];
   /** These nodes are compared before the first step, and backed up if they differ. */
   readonly overwrites?: readonly PlannedOverwrite[];
-  /** The `costs` that the result repeats. */
+  /** The `sideEffects` that the result repeats. */
   readonly remarks?: readonly Text[];
-  /** The `costs` that are no risk, such as where a change is saved. */
-  readonly routineCosts?: readonly Text[];
-  /** The `costs` that the user has to accept explicitly, whatever a comparison shows. */
-  readonly losses?: readonly Text[];
+  /** The `sideEffects` that are no risk, such as where a change is saved. */
+  readonly routineSideEffects?: readonly Text[];
+  /** The `sideEffects` that the user has to accept explicitly, whatever a comparison shows. */
+  readonly lossesNeedingConsent?: readonly Text[];
 }
 
 /** A refusal to repair, because the evidence does not clearly show what would be right. */
@@ -84,7 +84,7 @@ interface RepairChoice {
   readonly question: Text;
   readonly strategies: readonly (RepairStrategy & { readonly plan: RepairPlan })[];
   /** The strategy to use if nobody can be asked; undefined if only the user can decide. */
-  readonly preferred?: RepairStrategy['name'];
+  readonly defaultStrategy?: RepairStrategy['name'];
 }
 
 export type RepairPlanResult = RepairPlan | RepairRefusal | RepairChoice;
@@ -122,17 +122,17 @@ export const refuseForUnknownAddress = (nodeName: string): RepairRefusal =>
 export const createRepairPlan = (
   repair: Repair,
   steps: readonly RepairStep[],
-  costs: readonly Text[] = [],
+  sideEffects: readonly Text[] = [],
 ): RepairPlan => ({
   kind: 'repair',
   repair,
   steps,
-  costs,
+  sideEffects,
 });
 
 export const withPlanRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
   ...plan,
-  costs: [...plan.costs, ...remarks],
+  sideEffects: [...plan.sideEffects, ...remarks],
   remarks: [...(plan.remarks ?? []), ...remarks],
 });
 
@@ -148,7 +148,8 @@ export const distinctByTextKey = (sentences: readonly Text[]): Text[] =>
 export function reachableMasterRef(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
   const masterAddresses = replicasIn(snapshot)
     .filter(
-      ({ node, replication }) => replication.link === 'up' && masterOf(node, snapshot)?.id === master.id,
+      ({ node, replication }) =>
+        replication.linkStatus === 'up' && masterOf(node, snapshot)?.id === master.id,
     )
     .map(({ replication }) => ({ ip: replication.masterHost, port: replication.masterPort }));
   const [largestGroup] = groupBy(masterAddresses, ({ ip, port }) => `${ip} ${port}`).sort(
@@ -163,7 +164,7 @@ export function reachableMasterRef(snapshot: TopologySnapshot, master: NodeSnaps
 }
 
 /** The name under which other nodes already know a node. */
-const hostnameUsedByPeers = ({ addresses = [] }: NodeSnapshot): string | undefined =>
+const hostnameUsedByPeers = ({ otherAddresses: addresses = [] }: NodeSnapshot): string | undefined =>
   addresses
     .map((address) => address.slice(0, address.lastIndexOf(':')))
     .find((host) => !isIpAddress(host) && host !== 'localhost' && !host.endsWith('.internal'));
@@ -181,8 +182,8 @@ export interface RepairKeyConflict {
   readonly key: string;
   readonly slot: number;
   /** The node that owns the slot, and the other one. */
-  readonly owner: ConflictingValue;
-  readonly other: ConflictingValue;
+  readonly ownerValue: ConflictingValue;
+  readonly otherValue: ConflictingValue;
 }
 
 /**
@@ -191,7 +192,7 @@ export interface RepairKeyConflict {
  */
 interface ConflictingValue {
   readonly node: string;
-  readonly value: string;
+  readonly summary: string;
 }
 
 /** Which value to keep. `leave`: both; the slot stays open on the node that does not own it. */

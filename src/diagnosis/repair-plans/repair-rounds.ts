@@ -38,7 +38,7 @@ export function findingsRepairedByDefault(allFindings: readonly Finding[]): Repa
   const causes = repairableFindings(findings);
   return repairableFindings(
     findings.map((finding) => {
-      const { withheld, causedBy } = finding;
+      const { repairOnRequest: withheld, causedBy } = finding;
       const cause = causes.find(({ id }) => id === causedBy);
       const key = withheld && repairMergeKey(withheld);
       const needsSameRepair =
@@ -77,22 +77,29 @@ const NON_DISRUPTIVE_STEPS: readonly RepairStep['kind'][] = [
  * always is
  */
 export function findUnagreedRisk(plan: RepairPlan, agreedPlans: readonly RepairPlan[]): Text | undefined {
-  const { costs, routineCosts = [], overwrites = [], replicasLosingKeys = [], steps, repair } = plan;
+  const {
+    sideEffects,
+    routineSideEffects = [],
+    overwrites = [],
+    replicasLosingKeys = [],
+    steps,
+    repair,
+  } = plan;
   const disruptiveStep = steps.find(({ kind }) => !NON_DISRUPTIVE_STEPS.includes(kind));
   const mayLoseData =
     (overwrites.length > 0 && !completesAgreedLinks(plan, agreedPlans)) ||
     replicasLosingKeys.length > 0 ||
     ['forgetNodes', 'separateTwins'].includes(repair.kind);
-  const agreedCostKeys = new Set(agreedPlans.flatMap((one) => one.costs.map(({ key }) => key)));
-  const newCosts = costs.filter(
-    (cost) =>
-      !routineCosts.includes(cost) &&
-      (mayLoseData || disruptiveStep !== undefined || !agreedCostKeys.has(cost.key)),
+  const agreedSideEffectKeys = new Set(agreedPlans.flatMap((one) => one.sideEffects.map(({ key }) => key)));
+  const newSideEffects = sideEffects.filter(
+    (sideEffect) =>
+      !routineSideEffects.includes(sideEffect) &&
+      (mayLoseData || disruptiveStep !== undefined || !agreedSideEffectKeys.has(sideEffect.key)),
   );
   const disruptionRisk = disruptiveStep
     ? text('The repair would restart or promote {0}', disruptiveStep.node.name)
     : undefined;
-  return joinTexts(newCosts, '; ') ?? disruptionRisk;
+  return joinTexts(newSideEffects, '; ') ?? disruptionRisk;
 }
 
 /**
@@ -108,15 +115,21 @@ function completesAgreedLinks(
   return (
     repair.kind === 'reintroduceNodes' &&
     overwrites.every(
-      ({ node, by, needsConsent }) =>
-        !needsConsent && agreedOverwrites.some((one) => one.node === node && one.by === by),
+      ({ node, sourceNodeId: by, needsConsent }) =>
+        !needsConsent && agreedOverwrites.some((one) => one.node === node && one.sourceNodeId === by),
     )
   );
 }
 
 function stepKey(step: RepairStep): string {
   const { kind, node, what } = step;
-  return JSON.stringify([kind, node.id, what.key, 'how' in step && step.how, 'kills' in step && step.kills]);
+  return JSON.stringify([
+    kind,
+    node.id,
+    what.key,
+    'action' in step && step.action,
+    'masterIdToKill' in step && step.masterIdToKill,
+  ]);
 }
 
 /** Whether a plan that was made anew has no step, cost or loss that the confirmed ones did not have. */
@@ -124,13 +137,18 @@ export function isCoveredByPlans(plan: RepairPlan, confirmedPlans: readonly Repa
   const effectsOf = ({ steps, replicasLosingKeys = [], overwrites = [] }: RepairPlan): string[] => [
     ...steps.map(stepKey),
     ...replicasLosingKeys.map((id) => `discards ${id}`),
-    ...overwrites.map(({ node, by }) => `overwrites ${node} ${by}`),
+    ...overwrites.map(({ node, sourceNodeId: by }) => `overwrites ${node} ${by}`),
   ];
   const confirmedEffects = new Set(confirmedPlans.flatMap(effectsOf));
-  const confirmedCostKeys = new Set(confirmedPlans.flatMap(({ costs }) => costs.map(({ key }) => key)));
+  const confirmedSideEffectKeys = new Set(
+    confirmedPlans.flatMap(({ sideEffects }) => sideEffects.map(({ key }) => key)),
+  );
   return (
     effectsOf(plan).every((effect) => confirmedEffects.has(effect)) &&
-    plan.costs.every((cost) => confirmedCostKeys.has(cost.key) || plan.routineCosts?.includes(cost))
+    plan.sideEffects.every(
+      (sideEffect) =>
+        confirmedSideEffectKeys.has(sideEffect.key) || plan.routineSideEffects?.includes(sideEffect),
+    )
   );
 }
 

@@ -27,38 +27,38 @@ export const PASSWORD_PLACEHOLDER = '\u0000password';
  */
 export const NO_CONFIG_FILE_ERRORS: readonly string[] = ['ERR The server is running without a config file'];
 
-interface BaseStep {
+interface BaseRepairStep {
   readonly what: Text;
   readonly node: NodeRef;
   /** Checked right before the step. Returns why the step must not run now, or undefined if it may. */
-  readonly unless?: (latestSnapshot: TopologySnapshot) => Text | undefined;
+  readonly whyMustNotRun?: (latestSnapshot: TopologySnapshot) => Text | undefined;
   /** Awaited after the step. */
   readonly until?: StepCondition;
   /** The delay after the step and its `until` condition. */
-  readonly restMs?: number;
+  readonly delayAfterMs?: number;
 }
 
-interface StepWithCommandLines extends BaseStep {
+interface StepWithCommandLines extends BaseRepairStep {
   /** The commands that the step sends, or that would do the same, for display. */
-  readonly shown: readonly string[];
+  readonly displayedCommands: readonly string[];
 }
 
 /** Commands for one server, sent in one pipeline. */
-export interface CommandStep extends BaseStep {
+export interface CommandStep extends BaseRepairStep {
   readonly kind: 'command';
   readonly commands: readonly RedisCommand[];
   /** The id of the master that the commands make the node follow. */
-  readonly follows?: string;
+  readonly newMasterId?: string;
   /** Sent after `commands` if the topology has a password. */
-  readonly withPassword?: readonly RedisCommand[];
+  readonly commandsIfPasswordSet?: readonly RedisCommand[];
   /** Prefixes of errors to ignore: the change was already made, or is optional and not supported. */
-  readonly forgives?: readonly string[];
+  readonly ignoredErrorPrefixes?: readonly string[];
   /** Replaces the topology's password. A function, so that it is never serialized. */
-  readonly password?: () => string;
+  readonly getPassword?: () => string;
   /** The user's configuration file, to which the changed settings are written. */
-  readonly savesTo?: string;
+  readonly configFilePath?: string;
   /** Why a restart may undo the step, if the plan says so. */
-  readonly obstacle?: ConfigSaveObstacle | undefined;
+  readonly configSaveObstacle?: ConfigSaveObstacle | undefined;
 }
 
 export type ConfigValues = Readonly<Record<string, string>>;
@@ -72,11 +72,11 @@ export const configSetStep = (node: NodeRef, what: Text, settings: ConfigValues)
     ...Object.entries(settings).map(([name, value]) => ['CONFIG', 'SET', name, value]),
     CONFIG_REWRITE_COMMAND,
   ],
-  forgives: NO_CONFIG_FILE_ERRORS,
+  ignoredErrorPrefixes: NO_CONFIG_FILE_ERRORS,
 });
 
 /** Whether a step is meant to change the user's configuration file. Sentinels save their own. */
-export const writesConfigFile = ({ savesTo, commands }: CommandStep): boolean =>
+export const writesConfigFile = ({ configFilePath: savesTo, commands }: CommandStep): boolean =>
   savesTo !== undefined || settingChangesOf(commands).some(({ name }) => name === 'sentinel');
 
 /** The settings that commands change. */
@@ -95,21 +95,21 @@ export const settingChangesOf = (
   });
 
 /** Moves keys from a node that does not own their slots to the one that does. */
-export interface ReturnKeysStep extends BaseStep {
+export interface ReturnKeysStep extends BaseRepairStep {
   readonly kind: 'returnKeys';
   readonly owner: NodeRef;
   readonly slots: readonly SlotRange[];
   /** The node does not tell which of the slots have keys until it imports them. */
-  readonly areHidden?: boolean;
+  readonly areKeysHiddenUntilImport?: boolean;
 }
 
 /** Makes a replica master: `takeOver` if its master is gone (topologies/failover/promote.ts), otherwise `failOver`. */
 export interface PromoteStep extends StepWithCommandLines {
   readonly kind: 'takeOver' | 'failOver';
   /** The id of the old master, if it is killed first. */
-  readonly kills: string | undefined;
+  readonly masterIdToKill: string | undefined;
   /** Set if a later step starts the old master. */
-  readonly isForStart?: true;
+  readonly startsOldMasterLater?: true;
 }
 
 export const promoteStep = (
@@ -123,14 +123,16 @@ export const promoteStep = (
   kind,
   what: text('{0} becomes master', to.name),
   node: to,
-  kills: masterToKill?.id,
-  shown: steps.flatMap((s) => s.commands.map((c) => (s.node === to.name ? c : `${s.node}: ${c}`))),
+  masterIdToKill: masterToKill?.id,
+  displayedCommands: steps.flatMap((s) =>
+    s.commands.map((c) => (s.node === to.name ? c : `${s.node}: ${c}`)),
+  ),
 });
 
 /** Finishes or undoes interrupted slot migrations. */
-export interface EndMigrationsStep extends BaseStep {
+export interface EndMigrationsStep extends BaseRepairStep {
   readonly kind: 'endMoves';
-  readonly how: 'finish' | 'undo';
+  readonly action: 'finish' | 'undo';
 }
 
 /** The one difference between a re-created container and the original. */
@@ -147,15 +149,15 @@ export type ContainerChange =
   | { readonly kind: 'publish' };
 
 /** Re-creates a node's container with the same data. */
-export interface RecreateStep extends BaseStep {
+export interface RecreateStep extends BaseRepairStep {
   readonly kind: 'recreate';
   readonly change: ContainerChange;
   /** Commands for the server before it is stopped. */
-  readonly before: readonly RedisCommand[];
+  readonly commandsBeforeStop: readonly RedisCommand[];
 }
 
 /** Connects a running container to an additional network. */
-export interface JoinNetworkStep extends BaseStep {
+export interface JoinNetworkStep extends BaseRepairStep {
   readonly kind: 'join';
   readonly network: string;
   /** The address at which other nodes already look for it, if that is free. */
@@ -163,25 +165,25 @@ export interface JoinNetworkStep extends BaseStep {
 }
 
 /** Issues a certificate for a node's current addresses and makes its server use it. */
-export interface RenewCertificatesStep extends BaseStep {
+export interface RenewCertificatesStep extends BaseRepairStep {
   readonly kind: 'renewCertificates';
   /**
    * A responding data node reloads its certificate while running. Sentinels have no command for that and are restarted.
    * A stopped node uses the new one at its next start.
    */
-  readonly how: 'reload' | 'restart' | 'atNextStart';
+  readonly action: 'reload' | 'restart' | 'atNextStart';
 }
 
 /** Starts a stopped container or unpauses a paused one. */
-interface StartStep extends BaseStep {
+interface StartNodeStep extends BaseRepairStep {
   readonly kind: 'start';
-  readonly how: 'start' | 'unpause';
+  readonly action: 'start' | 'unpause';
 }
 
 /** Leaves a node whose recreation was interrupted with one container. */
 export interface ResolveRecreationStep extends StepWithCommandLines {
   readonly kind: 'settle';
-  readonly keep: 'old' | 'new';
+  readonly containerToKeep: 'old' | 'new';
 }
 
 /**
@@ -189,19 +191,19 @@ export interface ResolveRecreationStep extends StepWithCommandLines {
  * were changed to hold off a failover. `finishCreation` connects and checks the nodes of an interrupted creation.
  * `finishChange` applies an interrupted change again.
  */
-interface TopologyStep extends StepWithCommandLines {
+interface WholeTopologyStep extends StepWithCommandLines {
   readonly kind: 'rebuild' | 'release' | 'finishCreation' | 'finishChange';
 }
 
 /** Ends an interrupted addition. Its node is one of the new ones. */
-interface EndAdditionStep extends StepWithCommandLines {
+interface EndNodeAdditionStep extends StepWithCommandLines {
   readonly kind: 'endAddition';
-  readonly addition: string;
-  readonly how: 'finish' | 'undo';
+  readonly additionId: string;
+  readonly action: 'finish' | 'undo';
 }
 
 /** Restarts a sentinel without the id in its configuration file. */
-interface RenewSentinelIdStep extends BaseStep {
+interface RenewSentinelIdStep extends BaseRepairStep {
   readonly kind: 'renewSentinelId';
   readonly path: string;
 }
@@ -216,9 +218,9 @@ export type RepairStep =
   | JoinNetworkStep
   | RenewCertificatesStep
   | ResolveRecreationStep
-  | TopologyStep
-  | EndAdditionStep
-  | StartStep;
+  | WholeTopologyStep
+  | EndNodeAdditionStep
+  | StartNodeStep;
 
 /** Maximum number of arguments to show; the rest is only counted. */
 const MAX_DISPLAYED_ARGUMENTS = 12;
@@ -236,12 +238,12 @@ export function formatRepairCommand(command: RedisCommand): string {
 
 /** The commands of a step, for display. */
 export function formatStepCommands(step: RepairStep): readonly string[] {
-  if ('shown' in step) return step.shown;
+  if ('displayedCommands' in step) return step.displayedCommands;
   switch (step.kind) {
     case 'command':
       return [
-        ...[...step.commands, ...(step.withPassword ?? [])].map(formatRepairCommand),
-        ...(step.savesTo ? [`sed -i … ${step.savesTo}`] : []),
+        ...[...step.commands, ...(step.commandsIfPasswordSet ?? [])].map(formatRepairCommand),
+        ...(step.configFilePath ? [`sed -i … ${step.configFilePath}`] : []),
       ];
     case 'returnKeys':
       return [
@@ -253,7 +255,7 @@ export function formatStepCommands(step: RepairStep): readonly string[] {
       return ['MIGRATE …', 'CLUSTER SETSLOT …'];
     case 'recreate':
       return [
-        ...step.before.map(formatRepairCommand),
+        ...step.commandsBeforeStop.map(formatRepairCommand),
         `docker stop ${step.node.name}`,
         `docker create ${dockerCreateArgsFor(step.change)} …`,
         'docker start',
@@ -265,13 +267,13 @@ export function formatStepCommands(step: RepairStep): readonly string[] {
     case 'renewCertificates':
       return [
         `docker cp … ${step.node.name}:/data/${TLS_FOLDER}`,
-        ...(step.how === 'reload' ? [formatRepairCommand(RELOAD_CERTIFICATES_COMMAND)] : []),
-        ...(step.how === 'restart' ? [`docker restart ${step.node.name}`] : []),
+        ...(step.action === 'reload' ? [formatRepairCommand(RELOAD_CERTIFICATES_COMMAND)] : []),
+        ...(step.action === 'restart' ? [`docker restart ${step.node.name}`] : []),
       ];
     case 'renewSentinelId':
       return [`sed -i '/^sentinel myid/d' ${step.path}`, `docker restart ${step.node.name}`];
     case 'start':
-      return [`docker ${step.how} ${step.node.name}`];
+      return [`docker ${step.action} ${step.node.name}`];
   }
 }
 
@@ -284,7 +286,7 @@ function dockerCreateArgsFor(change: ContainerChange): string {
     case 'fixedAddress':
       return '--ip …';
     case 'modules':
-      return `--entrypoint sh … -c '${removeBundledModulesCommand(change.modules.from, change.modules.configFile)}; exec "$@"'`;
+      return `--entrypoint sh … -c '${removeBundledModulesCommand(change.modules.modulePaths, change.modules.configFile)}; exec "$@"'`;
     case 'publish':
       return '--publish 127.0.0.1:…';
   }

@@ -27,7 +27,7 @@ const REPLICA_DISCOVERY_TIMEOUT_MS = 60_000;
 /** Why a node must not be made master again. Sentinels may have made it its own replica. */
 function whyNotRestoreMaster(master: NodeSnapshot, latestSnapshot: TopologySnapshot): Text | undefined {
   // A sentinel that keeps the wrong entry would make the master its own replica again.
-  const unresponsiveNode = latestSnapshot.nodes.find(({ answer }) => !('server' in answer));
+  const unresponsiveNode = latestSnapshot.nodes.find(({ pollResult }) => !('server' in pollResult));
   if (unresponsiveNode)
     return text(
       '{0} is not responding, but this operation has to reconfigure every node',
@@ -45,8 +45,8 @@ const restoreMasterStep = (master: NodeSnapshot): CommandStep => ({
   what: text('{0} is master', master.name),
   node: toNodeRef(master),
   commands: [['REPLICAOF', 'NO', 'ONE'], CONFIG_REWRITE_COMMAND],
-  forgives: NO_CONFIG_FILE_ERRORS,
-  unless: (latestSnapshot) => whyNotRestoreMaster(master, latestSnapshot),
+  ignoredErrorPrefixes: NO_CONFIG_FILE_ERRORS,
+  whyMustNotRun: (latestSnapshot) => whyNotRestoreMaster(master, latestSnapshot),
 });
 
 /** A replica announces its address only when it connects, so the step also drops its link to the master. */
@@ -57,17 +57,17 @@ function announceStep(node: NodeSnapshot, what: Text, settings: ConfigValues): C
 
 const sentinelsKnowReplicas = (replicas: readonly NodeSnapshot[]): StepCondition => ({
   what: text('The sentinels know {0} and each other', joinNames(replicas)),
-  withinMs: REPLICA_DISCOVERY_TIMEOUT_MS,
+  timeoutMs: REPLICA_DISCOVERY_TIMEOUT_MS,
   describeUnmet: ({ nodes }) => {
-    const runIds = replicas.map(({ answer }) => answer.kind === 'data' && answer.server.runId);
-    const peerCount = nodes.filter(({ intended }) => intended === 'sentinel').length - 1;
+    const runIds = replicas.map(({ pollResult }) => pollResult.kind === 'data' && pollResult.server.runId);
+    const peerCount = nodes.filter(({ intendedRole: intended }) => intended === 'sentinel').length - 1;
     const unawareSentinel = nodes.find(
-      ({ answer }) =>
-        answer.kind === 'sentinel' &&
-        !answer.views.every(
+      ({ pollResult }) =>
+        pollResult.kind === 'sentinel' &&
+        !pollResult.masterViews.every(
           (view) =>
             view.otherSentinels.length >= peerCount &&
-            runIds.every((runId) => view.replicas.some((one) => one.runId === runId && one.linkOk)),
+            runIds.every((runId) => view.replicas.some((one) => one.runId === runId && one.isMasterLinkUp)),
         ),
     );
     return unawareSentinel && `${unawareSentinel.name} does not know them yet`;
@@ -81,7 +81,8 @@ export function planStopAnnouncingMaster(
 ): RepairPlanResult {
   const replica = snapshot.nodes.find(({ id }) => id === repair.replica);
   const master = snapshot.nodes.find(({ id }) => id === repair.master);
-  if (!replica || master?.answer.kind !== 'data') return refuseRepair(text('The master is not responding.'));
+  if (!replica || master?.pollResult.kind !== 'data')
+    return refuseRepair(text('The master is not responding.'));
   const refusal = whyNotRestoreMaster(master, snapshot);
   if (refusal) return refuseRepair(refusal);
   const clearedSettings = Object.fromEntries(
@@ -107,7 +108,7 @@ export function planAnnouncePublishedPorts(
   const { host } = repair;
   const master = snapshot.nodes.find(({ id }) => id === repair.master);
   const port = master?.container?.publishedPort;
-  if (master?.answer.kind !== 'data' || port === undefined)
+  if (master?.pollResult.kind !== 'data' || port === undefined)
     return refuseRepair(text('The master is not responding.'));
   const refusal = whyNotRestoreMaster(master, snapshot);
   if (refusal) return refuseRepair(refusal);
@@ -130,7 +131,7 @@ export function planAnnouncePublishedPorts(
         .flatMap(({ node, view }) => sentinelRemoveSteps(node, view.masterName))
         .map((step) => ({
           ...step,
-          unless: (latestSnapshot: TopologySnapshot) => whyNotRestoreMaster(master, latestSnapshot),
+          whyMustNotRun: (latestSnapshot: TopologySnapshot) => whyNotRestoreMaster(master, latestSnapshot),
         })),
       restoreMasterStep(master),
       // The master needs these settings after the next failover, when it is a replica.

@@ -176,11 +176,11 @@ export function planSpreadMasters(
 }
 
 const servingMasters = (snapshot: TopologySnapshot) =>
-  respondingClusterMasters(snapshot).filter((m) => countSlots(m.self.slots) > 0);
+  respondingClusterMasters(snapshot).filter((m) => countSlots(m.ownEntry.slots) > 0);
 
 const clusterReplicasOf = (snapshot: TopologySnapshot, master: AddressedClusterMember) =>
   sortedClusterMembersIn(snapshot).filter(
-    (n) => observedRole(n.node) === 'replica' && n.self.masterId === master.self.id,
+    (n) => observedRole(n.node) === 'replica' && n.ownEntry.masterId === master.ownEntry.id,
   );
 
 /** A master without slots, keys and replicas, which can become a replica itself. */
@@ -190,8 +190,8 @@ function findIdleMaster(
 ): AddressedClusterMember | undefined {
   return respondingClusterMasters(snapshot).find(
     (master) =>
-      master.self.id !== excluded.self.id &&
-      countSlots(master.self.slots) === 0 &&
+      master.ownEntry.id !== excluded.ownEntry.id &&
+      countSlots(master.ownEntry.slots) === 0 &&
       keyCountOf(master.node) === 0 &&
       clusterReplicasOf(snapshot, master).length === 0,
   );
@@ -213,18 +213,20 @@ export function clusterReplicateStep(
     kind: 'command',
     what: text('{0} becomes a replica of {1}', replica.node.name, master.node.name),
     node: replica.ref,
-    commands: [['CLUSTER', 'REPLICATE', master.self.id]],
+    commands: [['CLUSTER', 'REPLICATE', master.ownEntry.id]],
     until: {
       what: text('{0} has caught up with {1}', replica.node.name, master.node.name),
-      withinMs: FULL_SYNC_TIMEOUT_MS,
+      timeoutMs: FULL_SYNC_TIMEOUT_MS,
       describeUnmet: (latest) => {
-        const currentReplica = sortedClusterMembersIn(latest).find((c) => c.self.id === replica.self.id);
+        const currentReplica = sortedClusterMembersIn(latest).find(
+          (c) => c.ownEntry.id === replica.ownEntry.id,
+        );
         const replication = currentReplica && replicationOf(currentReplica.node);
-        const link = replication?.role === 'replica' ? replication.link : 'not a replica';
-        const followsMaster = currentReplica?.self.masterId === master.self.id;
+        const link = replication?.role === 'replica' ? replication.linkStatus : 'not a replica';
+        const followsMaster = currentReplica?.ownEntry.masterId === master.ownEntry.id;
         if (!followsMaster || link !== 'up') return `${replica.node.name}: link ${link}`;
         const unawareNode = sortedClusterMembersIn(latest).find(
-          (c) => c.view.peers.find((p) => p.id === replica.self.id)?.masterId !== master.self.id,
+          (c) => c.view.peers.find((p) => p.id === replica.ownEntry.id)?.masterId !== master.ownEntry.id,
         );
         return unawareNode && `${unawareNode.node.name} does not know it yet`;
       },
@@ -251,7 +253,9 @@ export function planRepointReplicas(
     return refuseAsNotResponding(text('The master is not responding.'), [repair.master], snapshot);
   const masterRef = reachableMasterRef(snapshot, master);
   if (masterRef.ip === '') return refuseForUnknownAddress(masterRef.name);
-  const replicas = snapshot.nodes.filter((n) => repair.replicas.includes(n.id) && n.answer.kind === 'data');
+  const replicas = snapshot.nodes.filter(
+    (n) => repair.replicas.includes(n.id) && n.pollResult.kind === 'data',
+  );
   if (replicas.length === 0)
     return refuseAsNotResponding(text('None of these nodes is responding'), repair.replicas, snapshot);
   return createRepairPlan(
@@ -264,7 +268,7 @@ export function planRepointReplicas(
       const passwordSteps = masterPasswordSteps(replica, master);
       const dialedAddress = { host: target.ip, port: target.port };
       const obstacle = findLinkMismatch(
-        { kind: 'replication', from: replica, to: master, dialed: dialedAddress },
+        { kind: 'replication', from: replica, to: master, dialedAddress },
         snapshot,
       );
       const { until, ...stepWithoutWait } = replicaOfStep(replica, target);
@@ -305,11 +309,14 @@ function failedToResolveHost({ pod, evidence }: NodeSnapshot, host: string): boo
 }
 
 /** The master under the name that a replica already has for it, which outlasts an address. */
-function masterRefByConfiguredHostname({ answer }: NodeSnapshot, master: NodeSnapshot): NodeRef | undefined {
-  if (answer.kind !== 'data' || answer.replication.role !== 'replica') return undefined;
-  const { masterHost, masterPort } = answer.replication;
+function masterRefByConfiguredHostname(
+  { pollResult }: NodeSnapshot,
+  master: NodeSnapshot,
+): NodeRef | undefined {
+  if (pollResult.kind !== 'data' || pollResult.replication.role !== 'replica') return undefined;
+  const { masterHost, masterPort } = pollResult.replication;
   const isOnlyPortWrong =
-    masterPort !== master.port && master.evidence?.container?.names?.includes(masterHost);
+    masterPort !== master.port && master.evidence?.container?.hostNames?.includes(masterHost);
   return isOnlyPortWrong ? { ...toNodeRef(master), ip: masterHost } : undefined;
 }
 
@@ -324,7 +331,7 @@ function masterRefByContainerName(
   { origin, shape }: TopologySnapshot,
 ): NodeRef | undefined {
   const savesToUserConfigFile =
-    origin === 'discovered' && replica.evidence?.configFile && !replica.container?.service;
+    origin === 'discovered' && replica.evidence?.configFile && !replica.container?.composeService;
   const name =
     savesToUserConfigFile && shape === 'replication' && containerNameInsteadOf(masterRef.ip, replica, master);
   return name ? { ...masterRef, ip: name } : undefined;
@@ -335,24 +342,25 @@ export const replicaOfStep = (node: NodeSnapshot, master: NodeRef): CommandStep 
   what: text('{0} follows {1}', node.name, master.name),
   node: toNodeRef(node),
   commands: [replicaOfCommand(master), CONFIG_REWRITE_COMMAND],
-  follows: master.id,
-  forgives: NO_CONFIG_FILE_ERRORS,
+  newMasterId: master.id,
+  ignoredErrorPrefixes: NO_CONFIG_FILE_ERRORS,
   until: {
     what: text('{0} is connected to {1}', node.name, master.name),
-    withinMs: FULL_SYNC_TIMEOUT_MS,
+    timeoutMs: FULL_SYNC_TIMEOUT_MS,
     describeUnmet: (latest) => {
       const currentNode = latest.nodes.find(({ id }) => id === node.id);
       const replication = currentNode && replicationOf(currentNode);
       const followsMaster = currentNode && masterOf(currentNode, latest)?.id === master.id;
-      if (replication?.role === 'replica' && followsMaster && replication.link === 'up') return undefined;
-      return `${node.name}: ${replication?.role === 'replica' ? `link ${replication.link}` : 'not a replica'}`;
+      if (replication?.role === 'replica' && followsMaster && replication.linkStatus === 'up')
+        return undefined;
+      return `${node.name}: ${replication?.role === 'replica' ? `link ${replication.linkStatus}` : 'not a replica'}`;
     },
   },
 });
 
 /** Gives a node the password that its future master requires, unless it is known to have one. */
 export function masterPasswordSteps(node: NodeSnapshot, master: NodeSnapshot): CommandStep[] {
-  const { unnamed = 'open' } = master.evidence?.config?.access ?? {};
+  const { defaultUserAccess: unnamed = 'open' } = master.evidence?.config?.authRules ?? {};
   if (unnamed === 'open' || node.evidence?.config?.masterLogin) return [];
   return [
     configSetStep(toNodeRef(node), text('{0} gets the master’s password', node.name), {
@@ -381,7 +389,7 @@ export function planServerSettings(
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
   const ids = 'nodes' in repair ? repair.nodes : [repair.node];
-  const nodes = snapshot.nodes.filter((n) => ids.includes(n.id) && n.answer.kind === 'data');
+  const nodes = snapshot.nodes.filter((n) => ids.includes(n.id) && n.pollResult.kind === 'data');
   if (nodes.length === 0)
     return refuseAsNotResponding(text('None of these nodes is responding'), ids, snapshot);
   const steps = nodes.map((node) => {
@@ -391,7 +399,7 @@ export function planServerSettings(
         : text('The configuration of {0} is changed', node.name);
     return configSetStep(toNodeRef(node), what, settingsFor(repair, node));
   });
-  return createRepairPlan(repair, steps, COSTS_BY_REPAIR_KIND[repair.kind]);
+  return createRepairPlan(repair, steps, SIDE_EFFECTS_BY_REPAIR_KIND[repair.kind]);
 }
 
 function settingsFor(repair: ServerSettingRepair, node: NodeSnapshot): ConfigValues {
@@ -419,7 +427,7 @@ function settingsFor(repair: ServerSettingRepair, node: NodeSnapshot): ConfigVal
   }
 }
 
-const COSTS_BY_REPAIR_KIND: Partial<Record<ServerSettingRepair['kind'], readonly Text[]>> = {
+const SIDE_EFFECTS_BY_REPAIR_KIND: Partial<Record<ServerSettingRepair['kind'], readonly Text[]>> = {
   allowPartialCoverage: [text('Commands for unassigned slots still fail; the others work.')],
   makeReadOnly: [text('Data written directly to the replica stays until its next full synchronization.')],
 };

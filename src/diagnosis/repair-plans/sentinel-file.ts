@@ -5,7 +5,7 @@ import type { SentinelView } from '../../core/model/snapshot';
 /** The state that a running sentinel has in memory but could not save. */
 interface UnsavedSentinelState {
   readonly myId: string;
-  readonly views: readonly SentinelView[];
+  readonly masterViews: readonly SentinelView[];
 }
 
 /**
@@ -18,7 +18,7 @@ export function rewriteSentinelFile(content: string, unsaved: UnsavedSentinelSta
   const lines = content.split(/\r?\n/);
   const monitoredNames = new Set(lines.flatMap((l) => masterNameIn(l, 'monitor') ?? []));
   const [soleMasterName] = monitoredNames.size === 1 ? monitoredNames : [];
-  const views = new Map((unsaved?.views ?? []).map((v) => [v.masterName, v]));
+  const views = new Map((unsaved?.masterViews ?? []).map((v) => [v.masterName, v]));
   const keptLines = lines
     .filter((l) => !(unsaved?.myId && /^\s*sentinel\s+myid\b/i.test(l)))
     .filter((l) => !views.has(masterNameIn(l, 'config-epoch') ?? ''))

@@ -18,14 +18,14 @@ export function planRenewSentinelIds(
   const sentinels = snapshot.nodes.filter(({ id }) => repair.sentinels.includes(id));
   const steps: RepairStep[] = [];
   for (const node of sentinels.slice(1)) {
-    const path = node.evidence?.file?.path;
+    const path = node.evidence?.sentinelConfigFile?.path;
     if (path === undefined || !canRestart(node) || !hasPrivateConfigFile(node, path, sentinels))
       return refuseRepair(
         text(
           'Give each sentinel a configuration file of its own, without the line “sentinel myid”, and restart them.',
         ),
       );
-    if (node.evidence?.getsIdAtStart)
+    if (node.evidence?.getsSameIdAtStart)
       return refuseRepair(
         text(
           '{0} gets this id again at every start. Remove “sentinel myid” from the file or command that the sentinels start from, and create their containers again.',
@@ -45,7 +45,7 @@ export function planRenewSentinelIds(
 }
 
 const canRestart = ({ evidence }: NodeSnapshot): boolean =>
-  !evidence?.container?.deletedOnceStopped && !evidence?.sharesContainerWith?.length;
+  !evidence?.container?.isAutoRemoved && !evidence?.sharesContainerWith?.length;
 
 /** A file that is mounted from the host is the user's to edit, and one on a shared volume would get one id again. */
 function hasPrivateConfigFile(node: NodeSnapshot, path: string, sentinels: readonly NodeSnapshot[]): boolean {

@@ -28,8 +28,8 @@ type SentinelSettingRepair = RepairOf<'setQuorum' | 'setSentinelTimes' | 'setSen
 const SETTING_TIMEOUT_MS = 10_000;
 
 /** Before Redis 7.0, a sentinel logs in with a new password only when it connects again, which a reset makes it do. */
-const needsResetForPassword = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' && serverLacks(answer.server, 'sentinelReconnectsOnNewPassword');
+const needsResetForPassword = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'sentinel' && serverLacks(pollResult.server, 'sentinelReconnectsOnNewPassword');
 
 /** Changes settings of a monitored master on each sentinel. */
 export function planSentinelSettings(
@@ -53,7 +53,7 @@ export function planSentinelSettings(
           : []),
       ],
       // Once a replica may have been promoted, a reset would leave two masters.
-      unless: (latest) => {
+      whyMustNotRun: (latest) => {
         const state = findLatestSentinelView(latest, sentinel, repair.masterName)?.failoverState;
         return needsResetForPassword(sentinel) && state !== undefined && !isFailoverBeforePromotion(state)
           ? text('{0} is already failing over', sentinel.name)
@@ -61,7 +61,7 @@ export function planSentinelSettings(
       },
       until: {
         what: text('{0} has the new settings', sentinel.name),
-        withinMs: SETTING_TIMEOUT_MS,
+        timeoutMs: SETTING_TIMEOUT_MS,
         describeUnmet: (latest) => {
           const view = findLatestSentinelView(latest, sentinel, repair.masterName);
           return view && isSettingApplied(repair, view) ? undefined : `${sentinel.name}: not yet`;
@@ -88,7 +88,7 @@ function requireChoiceForLowerQuorum(
     ),
   );
   const { spec, nodes } = snapshot;
-  const majority = majorityOf(nodes.filter(({ intended }) => intended === 'sentinel').length);
+  const majority = majorityOf(nodes.filter(({ intendedRole: intended }) => intended === 'sentinel').length);
   const isSafeQuorum = spec?.shape === 'sentinel' && (quorum === spec.quorum || quorum >= majority);
   if (quorum >= currentQuorum || isSafeQuorum) return repairPlan;
   return {
@@ -125,7 +125,8 @@ function sentinelOptionsFor(repair: SentinelSettingRepair, sentinel: NodeSnapsho
 }
 
 const hasAuthUser = ({ evidence }: NodeSnapshot, masterName: string): boolean =>
-  evidence?.file?.logins.some(({ name, user }) => name === masterName && user !== undefined) ?? false;
+  evidence?.sentinelConfigFile?.logins.some(({ name, user }) => name === masterName && user !== undefined) ??
+  false;
 
 function isSettingApplied(repair: SentinelSettingRepair, view: SentinelView): boolean {
   switch (repair.kind) {

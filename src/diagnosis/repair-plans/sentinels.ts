@@ -71,7 +71,7 @@ export function planMonitorMaster(
   );
   const allDiscoveredCondition: StepCondition = {
     what: text('All sentinels know the master, all replicas and each other'),
-    withinMs: DISCOVERY_TIMEOUT_MS,
+    timeoutMs: DISCOVERY_TIMEOUT_MS,
     describeUnmet: (latest) => conditions.map(({ describeUnmet }) => describeUnmet(latest)).find(Boolean),
   };
   const resetsSettings = removeSteps.length > 0 && snapshot.origin === 'discovered';
@@ -155,7 +155,7 @@ export function sentinelRemoveSteps(sentinel: NodeSnapshot, masterName: string):
       what: text('{0} forgets {1}', sentinel.name, masterName),
       node: toNodeRef(sentinel),
       commands: [['SENTINEL', 'REMOVE', masterName]],
-      unless: findSentinelChangeObstacle,
+      whyMustNotRun: findSentinelChangeObstacle,
     },
   ];
 }
@@ -170,11 +170,11 @@ export function sentinelMonitorStep(
   settings: SentinelView | undefined,
   snapshot: TopologySnapshot,
 ): CommandStep {
-  const sentinelCount = snapshot.nodes.filter(({ intended }) => intended === 'sentinel').length;
+  const sentinelCount = snapshot.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel').length;
   const failoverTimeoutMs = [sentinel, ...snapshot.nodes]
-    .flatMap(({ evidence }) => evidence?.monitored ?? [])
+    .flatMap(({ evidence }) => evidence?.monitoredMasters ?? [])
     .find(({ name }) => name === masterName)?.failoverTimeoutMs;
-  const needsNoPassword = onlyMaster(snapshot)?.evidence?.config?.access.unnamed === 'open';
+  const needsNoPassword = onlyMaster(snapshot)?.evidence?.config?.authRules.defaultUserAccess === 'open';
   const quorum = settings?.quorum ?? majorityOf(sentinelCount);
   return {
     kind: 'command',
@@ -190,7 +190,7 @@ export function sentinelMonitorStep(
         ...(failoverTimeoutMs && { 'failover-timeout': String(failoverTimeoutMs) }),
       }),
     ],
-    withPassword: needsNoPassword
+    commandsIfPasswordSet: needsNoPassword
       ? []
       : sentinelSetCommands(masterName, { 'auth-pass': PASSWORD_PLACEHOLDER }),
   };
@@ -223,15 +223,15 @@ export function planResetSentinels(
     const master = { ...toNodeRef(sentinel), ip: view?.masterIp ?? '', port: view?.masterPort ?? 0 };
     return {
       ...sentinelResetStep(sentinel, masterName),
-      unless: (latest) => findResetObstacle(latest, masterName),
+      whyMustNotRun: (latest) => findResetObstacle(latest, masterName),
       until: sentinelKnowsAllNodesCondition(sentinel, masterName, master, snapshot),
-      ...(index < sentinels.length - 1 ? { restMs: RESET_INTERVAL_MS } : {}),
+      ...(index < sentinels.length - 1 ? { delayAfterMs: RESET_INTERVAL_MS } : {}),
     };
   });
-  const cost = text(
+  const sideEffect = text(
     'A sentinel does not take part in failovers until it has rediscovered the nodes. The other sentinels still do.',
   );
-  return { ...createRepairPlan(repair, steps, [cost]), routineCosts: [cost] };
+  return { ...createRepairPlan(repair, steps, [sideEffect]), routineSideEffects: [sideEffect] };
 }
 
 /** A sentinel that monitors a node other than the master would discover the wrong replicas and promote one of them. */
@@ -265,13 +265,13 @@ function sentinelKnowsAllNodesCondition(
   snapshot: TopologySnapshot,
 ): StepCondition {
   const isUnreachable = (to: NodeSnapshot): boolean => {
-    const kind = to.intended === 'sentinel' ? 'voting' : 'monitoring';
+    const kind = to.intendedRole === 'sentinel' ? 'voting' : 'monitoring';
     return to.id !== sentinel.id && isLinkBlockedBySettings({ kind, from: sentinel, to }, snapshot);
   };
   const unreachableIds = new Set(snapshot.nodes.filter(isUnreachable).map(({ id }) => id));
   return {
     what: text('{0} knows the master, all replicas and all sentinels', sentinel.name),
-    withinMs: DISCOVERY_TIMEOUT_MS,
+    timeoutMs: DISCOVERY_TIMEOUT_MS,
     describeUnmet: (latest) => {
       const view = findLatestSentinelView(latest, sentinel, masterName);
       if (!view) return `${sentinel.name} does not know ${masterName}`;
@@ -292,7 +292,7 @@ function sentinelKnowsAllNodesCondition(
 
 /** The responding sentinels; if ids are given, only those. */
 export const respondingSentinels = ({ nodes }: TopologySnapshot, ids?: readonly string[]): NodeSnapshot[] =>
-  nodes.filter((n) => n.answer.kind === 'sentinel' && (ids === undefined || ids.includes(n.id)));
+  nodes.filter((n) => n.pollResult.kind === 'sentinel' && (ids === undefined || ids.includes(n.id)));
 
 /** A sentinel's view of the master with that name; undefined if it does not answer or does not monitor it. */
 export const sentinelViewOf = (
@@ -316,7 +316,9 @@ function masterReportedInView(
 ): NodeSnapshot | undefined {
   if (!view) return undefined;
   const byRunId = view.masterRunId
-    ? snapshot.nodes.find((n) => n.answer.kind === 'data' && n.answer.server.runId === view.masterRunId)
+    ? snapshot.nodes.find(
+        (n) => n.pollResult.kind === 'data' && n.pollResult.server.runId === view.masterRunId,
+      )
     : undefined;
   return byRunId ?? findNodeAt(snapshot, view.masterIp, view.masterPort);
 }

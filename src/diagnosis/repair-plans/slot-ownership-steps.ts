@@ -38,12 +38,13 @@ export function slotOwnershipSteps(
 ): RepairStep[] {
   const masters = respondingClusterMasters(snapshot);
   const claims = [...Map.groupBy(owners.keys(), (slot) => owners.get(slot))].flatMap(([id, slots]) => {
-    const owner = masters.find((m) => m.self.id === id);
+    const owner = masters.find((m) => m.ownEntry.id === id);
     return owner ? [{ owner, slots: new Set(slots) }] : [];
   });
   const claimingSteps = claims.flatMap(({ owner, slots }) => claimSlotsSteps(snapshot, owner, slots));
   const givesUpSlot = (id: string, slot: number) =>
-    id !== owners.get(slot) && masters.some(({ self }) => self.id === id && includesSlot(self.slots, slot));
+    id !== owners.get(slot) &&
+    masters.some(({ ownEntry: self }) => self.id === id && includesSlot(self.slots, slot));
   return [
     // Valkey takes over a slot that it imports as soon as the source gives it up, and the owner would delete its keys.
     ...closeSlotsSteps(snapshot, owners, (clusterNode, slot) =>
@@ -57,9 +58,9 @@ export function slotOwnershipSteps(
     ...(claimingSteps.length > 0 ? (distinctEpochSteps(snapshot) ?? []) : []),
     ...claimingSteps,
     // A node that is migrating a slot does not accept keys for it.
-    ...closeSlotsSteps(snapshot, owners, (n, slot) => owners.get(slot) === n.self.id),
+    ...closeSlotsSteps(snapshot, owners, (n, slot) => owners.get(slot) === n.ownEntry.id),
     ...claims.flatMap(({ owner, slots }) => returnKeysSteps(masters, owner, slots, keyCounts)),
-    ...closeSlotsSteps(snapshot, owners, (n, slot) => owners.get(slot) !== n.self.id),
+    ...closeSlotsSteps(snapshot, owners, (n, slot) => owners.get(slot) !== n.ownEntry.id),
   ];
 }
 
@@ -72,7 +73,8 @@ function giveUpSlotsSteps(
   slots: ReadonlySet<number>,
 ): RepairStep[] {
   return masters.flatMap((master): RepairStep | [] => {
-    const givenUpSlots = master.self.id === owner.self.id ? [] : slotsWithin(slots, master.self.slots);
+    const givenUpSlots =
+      master.ownEntry.id === owner.ownEntry.id ? [] : slotsWithin(slots, master.ownEntry.slots);
     if (givenUpSlots.length === 0) return [];
     return {
       kind: 'command',
@@ -89,13 +91,13 @@ function claimSlotsSteps(
   owner: AddressedClusterMember,
   slots: ReadonlySet<number>,
 ): RepairStep[] {
-  const ownedSlots = new Set(eachSlot(slotsWithin(slots, owner.self.slots)));
+  const ownedSlots = new Set(eachSlot(slotsWithin(slots, owner.ownEntry.slots)));
   const missingSlots = slots.difference(ownedSlots);
   const slotsOfOthers = owner.view.peers
-    .filter((p) => p.id !== owner.self.id)
+    .filter((p) => p.id !== owner.ownEntry.id)
     .flatMap((p) => slotsWithin(missingSlots, p.slots));
   const isDisputed = sortedClusterMembersIn(snapshot).some(
-    (n) => findDisputedSlot(n, owner.self.id, slots) !== undefined,
+    (n) => findDisputedSlot(n, owner.ownEntry.id, slots) !== undefined,
   );
   if (missingSlots.size === 0 && !isDisputed) return [];
   const missingOpenSlots = owner.view.open.filter((o) => missingSlots.has(o.slot)).map((o) => o.slot);
@@ -130,9 +132,9 @@ function allNodesKnowOwnerCondition(
       formatSlots(toSlotRanges(slots)),
       owner.node.name,
     ),
-    withinMs: GOSSIP_TIMEOUT_MS,
+    timeoutMs: GOSSIP_TIMEOUT_MS,
     describeUnmet: requireOfEveryMember((clusterNode) => {
-      const disputedSlot = findDisputedSlot(clusterNode, owner.self.id, slots);
+      const disputedSlot = findDisputedSlot(clusterNode, owner.ownEntry.id, slots);
       return disputedSlot === undefined
         ? undefined
         : `${clusterNode.node.name}: slot ${disputedSlot} is not ${owner.node.name}'s`;
@@ -163,7 +165,7 @@ function returnKeysSteps(
       master.view.open.flatMap(({ slot, kind }) => (kind === 'importing' ? slot : [])),
     );
     const mayHaveKeys = (slot: number) => importingSlots.has(slot) || (countsBySlot?.get(slot) ?? 0) > 0;
-    const straySlots = master.self.id === owner.self.id ? [] : [...slots].filter(mayHaveKeys);
+    const straySlots = master.ownEntry.id === owner.ownEntry.id ? [] : [...slots].filter(mayHaveKeys);
     if (straySlots.length === 0) return [];
     const keyCount = straySlots.reduce((sum, s) => sum + (countsBySlot?.get(s) ?? 0), 0);
     return {
@@ -200,7 +202,7 @@ function closeSlotsSteps(
       commands: setStableCommands(new Set(slotsToClose)),
       until: {
         what: text('Slots {0} are closed on {1}', formatSlots(toSlotRanges(slotsToClose)), master.node.name),
-        withinMs: GOSSIP_TIMEOUT_MS,
+        timeoutMs: GOSSIP_TIMEOUT_MS,
         describeUnmet: (latest) => {
           const stillOpen = sortedClusterMembersIn(latest).find((c) => c.node.id === master.node.id)?.view
             .open;
@@ -214,7 +216,7 @@ function closeSlotsSteps(
 }
 
 const supportsSlotRanges = ({ node }: AddressedClusterMember) =>
-  node.answer.kind === 'data' && serverSupports(node.answer.server, 'slotRanges');
+  node.pollResult.kind === 'data' && serverSupports(node.pollResult.server, 'slotRanges');
 
 function slotCommands(
   subcommand: 'ADDSLOTS' | 'DELSLOTS',
@@ -249,7 +251,7 @@ export type SlotKeyCountsByNode = ReadonlyMap<string, ReadonlyMap<number, number
 export function slotsNeedingKeyCounts(repair: Repair, snapshot: TopologySnapshot): readonly number[] {
   switch (repair.kind) {
     case 'coverSlots':
-      return [...eachSlot(slotOwners(snapshot).unserved)];
+      return [...eachSlot(slotOwners(snapshot).unservedSlots)];
     case 'closeSlots':
       return openSlots(snapshot);
     case 'agreeOnSlots':

@@ -67,10 +67,10 @@ export function planSlotOwners(
   );
   const steps = slotOwnershipSteps(snapshot, owners, keyCounts);
   if (steps.length === 0) return refuseRepair(text('The nodes already agree who owns these slots.'));
-  const cost = text(
+  const sideEffect = text(
     'Until a key has been moved back to the master that owns its slot, clients see the key as missing.',
   );
-  return createRepairPlan(repair, steps, steps.some(({ kind }) => kind === 'returnKeys') ? [cost] : []);
+  return createRepairPlan(repair, steps, steps.some(({ kind }) => kind === 'returnKeys') ? [sideEffect] : []);
 }
 
 /**
@@ -90,8 +90,8 @@ export function planCloseSlots(
   const [source] = sources;
   if (source && sources.every((s) => s !== undefined)) {
     const slotList = formatSlots(toSlotRanges(slots));
-    const planEndMigrations = (outcome: EndMigrationsStep['how'], what: Text) =>
-      createRepairPlan(repair, [{ kind: 'endMoves', what, node: source.ref, how: outcome }]);
+    const planEndMigrations = (outcome: EndMigrationsStep['action'], what: Text) =>
+      createRepairPlan(repair, [{ kind: 'endMoves', what, node: source.ref, action: outcome }]);
     const finishPlan = planEndMigrations(
       'finish',
       text('Slots {0} finish migrating to their target nodes', slotList),
@@ -129,7 +129,7 @@ function findMigrationSource(
     otherClaimants.length === 0 &&
     otherTargets.length === 0 &&
     targetId !== undefined &&
-    target?.self.id === targetId;
+    target?.ownEntry.id === targetId;
   return isRegularMigration ? owner : undefined;
 }
 
@@ -144,7 +144,7 @@ function masterWithMostKeys(
 }
 
 const claimantsOf = (slot: number, masters: readonly AddressedClusterMember[]): AddressedClusterMember[] =>
-  masters.filter((m) => includesSlot(m.self.slots, slot));
+  masters.filter((m) => includesSlot(m.ownEntry.slots, slot));
 
 /**
  * Chooses an owner for each slot: its claimant, among several the one with most of its keys; without a claimant, the
@@ -164,13 +164,14 @@ function chooseOwners(
       masterWithMostKeys(slot, slotClaimants, keyCounts) ??
       slotClaimants[0] ??
       masterWithMostKeys(slot, masters, keyCounts);
-    if (owner) owners.set(slot, owner.self.id);
+    if (owner) owners.set(slot, owner.ownEntry.id);
     if (slotClaimants.length > 0) claimedSlots.add(slot);
   }
   const newOwnerIds = [...owners].filter(([slot]) => !claimedSlots.has(slot)).map(([, id]) => id);
   const shares = masters.map((master) => ({
-    id: master.self.id,
-    slotCount: countSlots(master.self.slots) + newOwnerIds.filter((id) => id === master.self.id).length,
+    id: master.ownEntry.id,
+    slotCount:
+      countSlots(master.ownEntry.slots) + newOwnerIds.filter((id) => id === master.ownEntry.id).length,
   }));
   const emptySlots = slots.filter((s) => !owners.has(s));
   for (const [slot, id] of distributeUnownedSlots(emptySlots, shares)) owners.set(slot, id);
@@ -185,7 +186,7 @@ function findOwnershipObstacle(snapshot: TopologySnapshot, slots: readonly numbe
   const masters = respondingClusterMasters(snapshot);
   if (masters.length === 0) return text('No master is responding');
   for (const { node, view } of masters) {
-    const unknownMaster = masters.find(({ self }) => !peersById(view).has(self.id));
+    const unknownMaster = masters.find(({ ownEntry: self }) => !peersById(view).has(self.id));
     if (unknownMaster)
       return text(
         '{0} does not know node {1}: connect them with CLUSTER MEET first',
@@ -193,7 +194,7 @@ function findOwnershipObstacle(snapshot: TopologySnapshot, slots: readonly numbe
         unknownMaster.node.name,
       );
   }
-  const respondingIds = new Set(sortedClusterMembersIn(snapshot).map((c) => c.self.id));
+  const respondingIds = new Set(sortedClusterMembersIn(snapshot).map((c) => c.ownEntry.id));
   for (const { node, view } of sortedClusterMembersIn(snapshot)) {
     for (const peer of view.peers) {
       if (respondingIds.has(peer.id) || peer.slots.length === 0) continue;
@@ -265,13 +266,13 @@ export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: Topolog
   const keyCountsBySlot = strandedKeys.slots;
   const slots = keyCountsBySlot
     ? toSlotRanges(keyCountsBySlot.map(({ slot }) => slot))
-    : subtractSlots([[0, SLOT_COUNT - 1]], sourceMaster.self.slots);
+    : subtractSlots([[0, SLOT_COUNT - 1]], sourceMaster.ownEntry.slots);
   // An owner that is migrating a slot accepts no keys for it.
   const blockedSlots = intersectSlots(toSlotRanges(openSlots(snapshot)), slots);
   if (blockedSlots.length > 0)
     return refuseRepair(text('The open slots {0} must be closed first.', formatSlots(blockedSlots)));
   const slotsByOwner = masters
-    .map((owner) => ({ owner, owned: intersectSlots(slots, owner.self.slots) }))
+    .map((owner) => ({ owner, owned: intersectSlots(slots, owner.ownEntry.slots) }))
     .filter(({ owned: ownedSlots }) => ownedSlots.length > 0);
   const unservedSlots = slotsByOwner.reduce(
     (remaining, { owned: ownedSlots }) => subtractSlots(remaining, ownedSlots),
@@ -286,7 +287,7 @@ export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: Topolog
   // Keys that are sent to a master which is about to lose their slot would be deleted there.
   const disputedSlots = slotsByOwner.flatMap(({ owner, owned: ownedSlots }) =>
     sortedClusterMembersIn(snapshot).flatMap(({ view }) =>
-      subtractSlots(ownedSlots, view.peers.find(({ id }) => id === owner.self.id)?.slots ?? []),
+      subtractSlots(ownedSlots, view.peers.find(({ id }) => id === owner.ownEntry.id)?.slots ?? []),
     ),
   );
   if (disputedSlots.length > 0)
@@ -311,9 +312,9 @@ export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: Topolog
       node: sourceMaster.ref,
       owner: owner.ref,
       slots: ownedSlots,
-      areHidden: keyCount === undefined,
+      areKeysHiddenUntilImport: keyCount === undefined,
     };
   });
-  const costs = [text('A key that a client has deleted in the meantime reappears.')];
-  return { ...createRepairPlan(repair, steps, costs), routineCosts: costs };
+  const sideEffects = [text('A key that a client has deleted in the meantime reappears.')];
+  return { ...createRepairPlan(repair, steps, sideEffects), routineSideEffects: sideEffects };
 }

@@ -42,36 +42,42 @@ export function planStartNodes(
   return createRepairPlan(
     repair,
     [...demotions.flatMap(({ steps }) => steps), ...otherNodes.map((node) => startStep(node, action))],
-    demotions.flatMap(({ costs }) => costs),
+    demotions.flatMap(({ sideEffects }) => sideEffects),
   );
 }
 
 /** Creates what was removed from a topology. Which node starts first is decided once their files can be read. */
 export function planRebuild(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
-  const { name, missing } = snapshot;
+  const { name, missingParts: missing } = snapshot;
   const nodes = startableNodes(snapshot);
   const [firstNode] = nodes;
   if (!missing || !firstNode) return refuseRepair(text('This problem no longer exists.'));
   const containerNames = [
     ...nodes.flatMap(({ container }) => container?.name ?? []),
-    ...missing.nodes.map(({ remains }) => remains.containerName),
+    ...missing.nodes.map(({ leftoverVolume: remains }) => remains.containerName),
   ];
   const commandLines = [
-    ...(missing.network ? [`docker network create ${name}`] : []),
-    ...(missing.holder ? [`docker create --name ${networkHolderName(name)} …`] : []),
+    ...(missing.isNetworkMissing ? [`docker network create ${name}`] : []),
+    ...(missing.isNetworkHolderMissing ? [`docker create --name ${networkHolderName(name)} …`] : []),
     ...missing.nodes.map(
-      ({ remains }) => `docker create --name ${remains.containerName} --volume ${remains.volumeName}:/data …`,
+      ({ leftoverVolume: remains }) =>
+        `docker create --name ${remains.containerName} --volume ${remains.volumeName}:/data …`,
     ),
     `docker start ${containerNames.join(' ')}`,
   ];
   return createRepairPlan(repair, [
-    { kind: 'rebuild', what: text('Rebuilding {0}', name), node: toNodeRef(firstNode), shown: commandLines },
+    {
+      kind: 'rebuild',
+      what: text('Rebuilding {0}', name),
+      node: toNodeRef(firstNode),
+      displayedCommands: commandLines,
+    },
   ]);
 }
 
 const startStep = (node: NodeSnapshot, action: 'start' | 'unpause'): RepairStep => ({
   kind: 'start',
-  how: action,
+  action,
   what: action === 'start' ? text('Starting {0}', node.name) : text('Unpausing {0}', node.name),
   node: toNodeRef(node),
   until: nodeRespondsCondition(node),
@@ -80,7 +86,7 @@ const startStep = (node: NodeSnapshot, action: 'start' | 'unpause'): RepairStep 
 interface DemotionPlan {
   readonly node: NodeSnapshot;
   readonly steps: readonly RepairStep[];
-  readonly costs: readonly Text[];
+  readonly sideEffects: readonly Text[];
 }
 
 /** Brings a stopped master back as a replica; undefined if no replica of it has data to lose. */
@@ -93,22 +99,22 @@ function planDemotion(node: NodeSnapshot, snapshot: TopologySnapshot): DemotionP
   const newMaster = promotion && findNodeByRef(snapshot, promotion.to);
   if (!promotion || !newMaster) return undefined;
   const steps = [
-    { ...promoteStep('takeOver', promotion), isForStart: true as const },
+    { ...promoteStep('takeOver', promotion), startsOldMasterLater: true as const },
     startStep(node, 'start'),
   ];
-  const costs = [replicaPromotedFirstMessage(node.name, newMaster.name), ...promotion.losses];
+  const sideEffects = [replicaPromotedFirstMessage(node.name, newMaster.name), ...promotion.losses];
   // Sentinels and cluster nodes turn a master that returns into a replica by themselves, and redirect its clients.
-  if (snapshot.shape !== 'replication') return { node, steps, costs };
+  if (snapshot.shape !== 'replication') return { node, steps, sideEffects };
   const followNewMaster: RepairStep = {
     ...replicaOfStep(node, promotion.to),
     // Without a configuration file, the node starts as a master, and clients may have written to it since.
-    unless: (latest) => whyFollowingLosesData(node.id, newMaster.id, latest),
+    whyMustNotRun: (latest) => whyFollowingLosesData(node.id, newMaster.id, latest),
   };
   return {
     node,
     steps: [...steps, ...masterPasswordSteps(node, newMaster), followNewMaster],
-    costs: [
-      ...costs,
+    sideEffects: [
+      ...sideEffects,
       text(
         'Clients must then write to {0}. Use {1} to make {2} master again.',
         newMaster.name,

@@ -9,9 +9,9 @@ import { observedRole } from '../../core/model/topology';
 export interface StepCondition {
   readonly what: Text;
   readonly describeUnmet: (latest: TopologySnapshot) => string | undefined;
-  readonly withinMs: number;
+  readonly timeoutMs: number;
   /** The reason why the step has to be repeated until it takes effect, if it has to. */
-  readonly repeatsBecause?: Text;
+  readonly repeatReason?: Text;
 }
 
 /**
@@ -29,7 +29,7 @@ export const FULL_SYNC_TIMEOUT_MS = 60_000;
 /** Met once a server that was started has loaded its data. */
 export const nodeRespondsCondition = ({ id, name }: NodeSnapshot): StepCondition => ({
   what: text('{0} responds', name),
-  withinMs: 60_000,
+  timeoutMs: 60_000,
   describeUnmet: (latest) => {
     const node = latest.nodes.find((n) => n.id === id);
     return node && observedRole(node) ? undefined : `${name}: ${node?.container?.status ?? 'gone'}`;

@@ -37,7 +37,7 @@ export function selectPlanByStrategy(
     });
   if (planResult.kind === 'repair') return planResult;
   if (planResult.kind === 'cannot') return refusalToFailure(planResult);
-  const { strategies, preferred, question } = planResult;
+  const { strategies, defaultStrategy: preferred, question } = planResult;
   const strategy =
     typeof choice === 'number'
       ? strategies[choice - 1]

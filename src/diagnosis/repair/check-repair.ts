@@ -14,8 +14,8 @@ import {
 import { findingsFingerprint } from '../repair-plans/repair-rounds';
 import { mastersIn } from '../roles';
 
-interface CheckContext {
-  readonly monitor: Pick<TopologyReader, 'now' | 'queryNodes' | 'relist'> & {
+interface RepairRecheckContext {
+  readonly monitor: Pick<TopologyReader, 'now' | 'queryNodes' | 'relistTopologies'> & {
     readonly store: Pick<TopologyReader['store'], 'topologies'>;
   };
   readonly diagnostics: Pick<Diagnoser, 'diagnose'>;
@@ -51,11 +51,11 @@ export interface RepairFollowUp {
  * @throws Failure, Cancelled
  */
 export async function waitForRepairResult(
-  { monitor, diagnostics }: CheckContext,
+  { monitor, diagnostics }: RepairRecheckContext,
   topologyBefore: TopologySnapshot,
   repairedFindings: readonly Finding[],
   { isNextRepairPlanned, canContinueWith }: RepairFollowUp,
-  { signal, step }: OperationContext,
+  { signal, reportStep: step }: OperationContext,
 ): Promise<RepairRecheckResult> {
   step(text('Checking the result'));
   const startedAt = monitor.now();
@@ -72,7 +72,7 @@ export async function waitForRepairResult(
       topologyIdsHoldingNodesOf(topologyBefore, monitor.store.topologies).map((id) => monitor.queryNodes(id)),
     );
     // The new answers decide which nodes still belong together.
-    await monitor.relist();
+    await monitor.relistTopologies();
     const examination = requireTopologyExists(await diagnostics.diagnose(topologyBefore.id, signal));
     const result = recheckAfterRepair(
       topologyBefore,
@@ -80,8 +80,10 @@ export async function waitForRepairResult(
       examination.findings,
       repairedFindings,
     );
-    const areRepairedGone = !result.remaining.some(({ id }) => repairedFindings.some((one) => one.id === id));
-    const isDone = isNextRepairPlanned ? areRepairedGone : result.resolved;
+    const areRepairedGone = !result.remainingProblems.some(({ id }) =>
+      repairedFindings.some((one) => one.id === id),
+    );
+    const isDone = isNextRepairPlanned ? areRepairedGone : result.isResolved;
     // Sentinels that leave TILT mode may still fail over, which then needs its own time to settle.
     initialMasterIdsKey ??= masterIdsKeyOf(examination.topology);
     if (masterIdsKeyOf(examination.topology) !== initialMasterIdsKey) failoverAt ??= monitor.now();
@@ -92,15 +94,15 @@ export async function waitForRepairResult(
       return result;
     const now = monitor.now();
     const previousFirstSeen = firstSeen;
-    firstSeen = new Map(result.remaining.map(({ id }) => [id, previousFirstSeen.get(id) ?? now]));
-    const lastingFindings = result.remaining.filter(
+    firstSeen = new Map(result.remainingProblems.map(({ id }) => [id, previousFirstSeen.get(id) ?? now]));
+    const lastingFindings = result.remainingProblems.filter(
       ({ id, rule }) => now - (firstSeen.get(id) ?? now) >= graceMsOf(rule),
     );
     if (canContinueWith && areRepairedGone && findingsFingerprint(lastingFindings) !== offeredFindingsKey) {
       offeredFindingsKey = findingsFingerprint(lastingFindings);
       if (await canContinueWith(lastingFindings, examination.topology)) return result;
     }
-    const obstacle = result.remaining[0]?.what ?? result.unchecked[0];
+    const obstacle = result.remainingProblems[0]?.what ?? result.problemsWithoutFinding[0];
     if (obstacle && obstacle.key !== reportedObstacleKey) step(text('Still waiting: {0}', obstacle));
     reportedObstacleKey = obstacle?.key;
     await cancelableDelay(RECHECK_INTERVAL_MS, signal);

@@ -14,8 +14,8 @@ import { type NodeStartConfig, readStartConfigs } from '../../topologies/nodes/s
 import {
   chooseLinkLogin,
   chooseSentinelLogin,
-  isLoginPartOfSetup,
-  type LinkLoginFacts,
+  type LinkLoginCandidates,
+  maySaveLoginWithoutWarning,
 } from '../repair-plans/choose-login';
 import {
   type ManualStep,
@@ -33,10 +33,10 @@ import {
   type RepairStep,
   settingChangesOf,
 } from '../repair-plans/repair-step';
-import { type LoginFactsLookup, readLoginFactsLookup } from './link-logins';
+import { type LoginCandidatesLookup, readLoginCandidatesLookup } from './link-logins';
 
 const commandsOfStep = (step: RepairStep): RedisCommand[] =>
-  step.kind === 'command' ? [...step.commands, ...(step.withPassword ?? [])] : [];
+  step.kind === 'command' ? [...step.commands, ...(step.commandsIfPasswordSet ?? [])] : [];
 
 const hasPassword = (command: RedisCommand): boolean => command.includes(PASSWORD_PLACEHOLDER);
 
@@ -57,7 +57,9 @@ export async function adaptPlanToDiscoveredServers(
   if (topology.origin !== 'discovered' || !steps.some(changesConfig)) return planResult;
   const startConfigs = await readStartConfigs(monitor, topology);
   const needsLogins = steps.flatMap(commandsOfStep).some(hasPassword);
-  const loginFactsOf = needsLogins ? await readLoginFactsLookup(monitor, topology, startConfigs) : undefined;
+  const loginFactsOf = needsLogins
+    ? await readLoginCandidatesLookup(monitor, topology, startConfigs)
+    : undefined;
   return mapRepairPlans(planResult, (plan) => {
     const adaptedPlan = loginFactsOf ? withLogins(plan, topology, loginFactsOf) : plan;
     return adaptedPlan.kind === 'cannot' ? adaptedPlan : withConfigSaving(adaptedPlan, startConfigs);
@@ -67,7 +69,7 @@ export async function adaptPlanToDiscoveredServers(
 function withLogins(
   plan: RepairPlan,
   topology: TopologySnapshot,
-  loginFactsOf: LoginFactsLookup,
+  loginFactsOf: LoginCandidatesLookup,
 ): RepairPlan | RepairRefusal {
   const steps: RepairStep[] = [];
   const unsavedNodeNames: string[] = [];
@@ -92,22 +94,26 @@ function withLogins(
     'These sentinels store the password as plain text in their configuration files: {0}. No other login is available to them.',
     [...storingSentinelNames].join(', '),
   );
-  return withPlanRemarks({ ...plan, steps, routineCosts: [...(plan.routineCosts ?? []), remark] }, [
-    ...(unsavedNodeNames.length > 0 ? [remark] : []),
-    ...(storingSentinelNames.size > 0 ? [warning] : []),
-  ]);
+  return withPlanRemarks(
+    { ...plan, steps, routineSideEffects: [...(plan.routineSideEffects ?? []), remark] },
+    [...(unsavedNodeNames.length > 0 ? [remark] : []), ...(storingSentinelNames.size > 0 ? [warning] : [])],
+  );
 }
 
-const needsNoLogin = ({ evidence }: NodeSnapshot): boolean => evidence?.config?.access.unnamed === 'open';
+const needsNoLogin = ({ evidence }: NodeSnapshot): boolean =>
+  evidence?.config?.authRules.defaultUserAccess === 'open';
 
 /** The server to which a node has to log in: its master, or one that may become that. */
 function loginTarget(node: NodeSnapshot, { repair }: RepairPlan, topology: TopologySnapshot): NodeSnapshot {
-  const dataNodes = topology.nodes.filter(({ answer }) => answer.kind === 'data');
+  const dataNodes = topology.nodes.filter(({ pollResult }) => pollResult.kind === 'data');
   const masterId =
     repair.kind === 'repoint' ? repair.master : (masterOf(node, topology) ?? onlyMaster(topology))?.id;
   const master = dataNodes.find((other) => other.id === masterId && other !== node);
   const replication = replicationOf(node);
-  if (master && (!needsNoLogin(master) || (replication?.role === 'replica' && replication.link === 'down')))
+  if (
+    master &&
+    (!needsNoLogin(master) || (replication?.role === 'replica' && replication.linkStatus === 'down'))
+  )
     return master;
   return dataNodes.find((other) => other !== node && !needsNoLogin(other)) ?? master ?? node;
 }
@@ -117,7 +123,7 @@ function withLogin(
   node: NodeSnapshot,
   master: NodeSnapshot,
   { shape }: TopologySnapshot,
-  loginFactsOf: LoginFactsLookup,
+  loginFactsOf: LoginCandidatesLookup,
 ): (CommandStep & { readonly storesLogin?: boolean }) | RepairRefusal {
   const setCommandPrefix = commandsOfStep(step).find(hasPassword)?.slice(0, -2);
   if (!setCommandPrefix) return step;
@@ -127,18 +133,21 @@ function withLogin(
   const loginFacts = loginFactsOf(node, master, masterName);
   const chosenLogin = isSentinel ? chooseSentinelLogin(loginFacts) : chooseLinkLogin(loginFacts);
   const isPasswordUnchanged =
-    chosenLogin !== undefined && chosenLogin.secret.password === loginFacts.current.password;
+    chosenLogin !== undefined && chosenLogin.discoveredPassword.password === loginFacts.currentLogin.password;
   const user = chosenLogin?.user === 'default' ? undefined : chosenLogin?.user;
   // A sentinel does not tell its login, and forgets it with its master.
-  const setsUser = user !== loginFacts.current.user || (isSentinel && user !== undefined);
+  const setsUser = user !== loginFacts.currentLogin.user || (isSentinel && user !== undefined);
   const keepsPassword = isPasswordUnchanged && (setsUser || isSentinel);
   const mayBeSaved =
-    !chosenLogin || keepsPassword || (chosenLogin.isMeantForLinks && chosenLogin.secret.source === 'file');
-  const isFromOutsideSetup = !mayBeSaved && !isLoginPartOfSetup(chosenLogin);
+    !chosenLogin ||
+    keepsPassword ||
+    (chosenLogin.isDedicatedLinkUser && chosenLogin.discoveredPassword.source === 'file');
+  const isFromOutsideSetup = !mayBeSaved && !maySaveLoginWithoutWarning(chosenLogin);
   // At a failover, sentinels make data nodes save all settings, requirepass included.
   const wouldLeak = isFromOutsideSetup && !isSentinel && shape === 'sentinel' && user !== undefined;
-  const needsLogin = !needsNoLogin(master) && loginFacts.users.some(({ hashes }) => hashes.length > 0);
-  if (wouldLeak || (!chosenLogin && (needsLogin || (!needsNoLogin(master) && !step.withPassword))))
+  const needsLogin =
+    !needsNoLogin(master) && loginFacts.users.some(({ passwordHashes: hashes }) => hashes.length > 0);
+  if (wouldLeak || (!chosenLogin && (needsLogin || (!needsNoLogin(master) && !step.commandsIfPasswordSet))))
     return refuseRepair(
       text(
         'No configuration file has credentials with which {0} could log in to {1}',
@@ -163,9 +172,9 @@ function withLogin(
   return {
     ...step,
     commands: [...otherCommands, ...loginCommands],
-    withPassword: [],
+    commandsIfPasswordSet: [],
     ...(isFromOutsideSetup && isSentinel && { storesLogin: true }),
-    ...(chosenLogin && { password: () => chosenLogin.secret.password }),
+    ...(chosenLogin && { getPassword: () => chosenLogin.discoveredPassword.password }),
   };
 }
 
@@ -174,7 +183,7 @@ function manualLoginSteps(
   { id }: NodeSnapshot,
   setCommandPrefix: RedisCommand,
   [userOption, passwordOption]: readonly [string, string],
-  { users, current }: LinkLoginFacts,
+  { users, currentLogin: current }: LinkLoginCandidates,
 ): ManualStep[] {
   const { name = 'default' } =
     users.find((user) => user.name === current.user) ??
@@ -201,16 +210,21 @@ function withConfigSaving(plan: RepairPlan, startConfigs: ReadonlyMap<string, No
     const commands = step.commands.filter((command) => command !== CONFIG_REWRITE_COMMAND);
     const hasRewrite = commands.length < step.commands.length;
     if (!hasRewrite && commands[0]?.[0] !== 'SENTINEL') return step;
-    const obstacle = findConfigSaveObstacle(startConfig, settingChangesOf(commands, step.password?.()));
+    const obstacle = findConfigSaveObstacle(startConfig, settingChangesOf(commands, step.getPassword?.()));
     if (obstacle) unsavedChanges.push({ node: step.node.name, obstacle });
     const writesFile =
       hasRewrite && startConfig.path !== undefined && (obstacle ?? 'uncertain') === 'uncertain';
     if (!obstacle && startConfig.path !== undefined) writtenNodeNames.add(step.node.name);
-    return { ...step, commands, obstacle, ...(writesFile && { savesTo: startConfig.path }) };
+    return {
+      ...step,
+      commands,
+      configSaveObstacle: obstacle,
+      ...(writesFile && { configFilePath: startConfig.path }),
+    };
   });
   const notice = text('This is written to the configuration file of {0}.', [...writtenNodeNames].join(', '));
-  const costs = [...plan.costs, ...(writtenNodeNames.size > 0 ? [notice] : [])];
+  const sideEffects = [...plan.sideEffects, ...(writtenNodeNames.size > 0 ? [notice] : [])];
   const remarks = unsavedConfigRemarks(unsavedChanges);
-  const routineCosts = [...(plan.routineCosts ?? []), notice, ...remarks];
-  return withPlanRemarks({ ...plan, steps, costs, routineCosts }, remarks);
+  const routineSideEffects = [...(plan.routineSideEffects ?? []), notice, ...remarks];
+  return withPlanRemarks({ ...plan, steps, sideEffects, routineSideEffects }, remarks);
 }

@@ -1,4 +1,4 @@
-import { containerNameBeforeSetAside } from '../../core/docker/containers/container-row';
+import { originalNameOfReplacedContainer } from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { removeSetAsideContainers } from '../../core/docker/servers/replace-container';
@@ -17,7 +17,7 @@ import type { Remark } from '../../topologies/nodes/remark';
 import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
 import { startNodes } from '../../topologies/start-stop/lifecycle';
-import { takeServersDown } from '../../topologies/start-stop/take-down';
+import { shutDownServers } from '../../topologies/start-stop/shut-down';
 import type { ResolveRecreationStep } from '../repair-plans/repair-step';
 import type { RepairStepContext } from './repair-context';
 
@@ -33,14 +33,14 @@ export async function resolveInterruptedRecreation(
   const engine = await monitor.connect();
   const node = findNodeByName(topology, step.node.id);
   const { id, name } = requireContainer(node);
-  if (step.keep === 'new') {
+  if (step.containerToKeep === 'new') {
     await removeSetAsideContainers(engine, name);
     return;
   }
   const remarks: Remark[] = [];
   const rows = await listAllContainers(engine);
   const oldContainer = rows.find(
-    ({ facts }) => containerNameBeforeSetAside(facts.name, facts.id) === name,
+    ({ facts }) => originalNameOfReplacedContainer(facts.name, facts.id) === name,
   )?.facts;
   const start = async (): Promise<void> => {
     await restoreOldContainer(
@@ -68,10 +68,10 @@ export async function resolveInterruptedRecreation(
     await removeContainer(engine, id, undefined, true);
   };
   if (oldContainer)
-    await takeServersDown(context, [{ node, topology }], { isPartOfRestart: true }, { stop, start }, remarks);
+    await shutDownServers(context, [{ node, topology }], { isPartOfRestart: true }, { stop, start }, remarks);
   else await start();
   const messages = remarks.map(({ what }) => what);
-  if (node.intended !== 'sentinel') {
+  if (node.intendedRole !== 'sentinel') {
     const keyCount = formatCount(keyCountIn(await readNodeInfo(monitor, node, 'keyspace')));
     messages.push(text('{0} runs in its previous container again (keys: {1}).', node.name, keyCount));
   }
@@ -87,7 +87,7 @@ async function waitUntilListed(
   containerId: string,
 ): Promise<void> {
   const checkListed = async (): Promise<true | ConditionNotMet> => {
-    await monitor.relist();
+    await monitor.relistTopologies();
     return (
       monitor.store.findNode(id)?.node.container?.id === containerId ||
       new ConditionNotMet(`${name} is not listed`)
@@ -96,6 +96,6 @@ async function waitUntilListed(
   await waitUntil(text('Checking which nodes are stopped'), checkListed, {
     signal: NEVER_ABORTED,
     timeoutMs: REDISCOVERY_TIMEOUT_MS,
-    everyMs: 200,
+    pollIntervalMs: 200,
   });
 }

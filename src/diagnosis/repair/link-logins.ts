@@ -18,15 +18,15 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readServerSettings } from '../../topologies/nodes/server-settings';
 import type { NodeStartConfig } from '../../topologies/nodes/start-config';
-import { settleAll } from '../../topologies/nodes/wait';
-import type { DiscoveredPassword, EligibleLinkUser, LinkLoginFacts } from '../repair-plans/choose-login';
+import { awaitAllThenThrow } from '../../topologies/nodes/wait';
+import type { DiscoveredPassword, EligibleLinkUser, LinkLoginCandidates } from '../repair-plans/choose-login';
 
 /** @param masterName set if the node is a sentinel */
-export type LoginFactsLookup = (
+export type LoginCandidatesLookup = (
   node: NodeSnapshot,
   master: NodeSnapshot,
   masterName?: string,
-) => LinkLoginFacts;
+) => LinkLoginCandidates;
 
 interface NodeSecrets extends Partial<ServerSettings> {
   readonly node: NodeSnapshot;
@@ -39,12 +39,12 @@ interface NodeSecrets extends Partial<ServerSettings> {
 const hashOf = (password: string): string => createHash('sha256').update(password).digest('hex');
 
 /** Reads the logins that the nodes use and accept. @throws Failure, and connection errors */
-export async function readLoginFactsLookup(
+export async function readLoginCandidatesLookup(
   monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   startConfigs: ReadonlyMap<string, NodeStartConfig>,
-): Promise<LoginFactsLookup> {
-  const allSecrets = await settleAll(
+): Promise<LoginCandidatesLookup> {
+  const allSecrets = await awaitAllThenThrow(
     topology.nodes.flatMap((node) => {
       const startConfig = startConfigs.get(node.id);
       return startConfig ? [readSecrets(monitor, topology, node, startConfig)] : [];
@@ -63,7 +63,7 @@ export async function readLoginFactsLookup(
           )
         : [],
       passwords: allSecrets.flatMap(({ passwords }) => passwords),
-      current: nodeSecrets ? loginOf(nodeSecrets, masterName) : {},
+      currentLogin: nodeSecrets ? loginOf(nodeSecrets, masterName) : {},
       peerUsers: peerLogins.flatMap(({ user = 'default', password }) => (password ? user : [])),
     };
   };
@@ -73,11 +73,13 @@ async function readSecrets(
   monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
-  { containerId, content, options }: NodeStartConfig,
+  { containerId, content, commandLineConfig: options }: NodeStartConfig,
 ): Promise<NodeSecrets> {
   const engine = await monitor.connect();
   const settings =
-    node.answer.kind === 'data' ? await readServerSettings(await monitor.connectionTo(node.id)) : undefined;
+    node.pollResult.kind === 'data'
+      ? await readServerSettings(await monitor.connectionTo(node.id))
+      : undefined;
   const setting = (name: string): string => settings?.config?.get(name) ?? '';
   const aclFile = setting('aclfile')
     ? await readRegularFile(engine, containerId, posix.resolve(setting('dir'), setting('aclfile')))
@@ -103,7 +105,7 @@ async function readSecrets(
     ],
     ourUser: ourLogin && {
       name: ourLogin.user ?? 'default',
-      hashes: [hashOf(ourLogin.password)],
+      passwordHashes: [hashOf(ourLogin.password)],
       canWrite: true,
     },
   };
@@ -118,7 +120,7 @@ export function passwordsInDirective([name, ...values]: ConfigDirective): string
 function loginOf(
   { config, directives }: NodeSecrets,
   masterName: string | undefined,
-): LinkLoginFacts['current'] {
+): LinkLoginCandidates['currentLogin'] {
   if (masterName === undefined)
     return { user: config?.get('masteruser') || undefined, password: config?.get('masterauth') || undefined };
   const readOption = (optionName: string): string | undefined =>
@@ -140,7 +142,7 @@ function eligibleUsers(
     const hashes = rules.filter((rule) => rule.startsWith('#')).map((rule) => rule.slice(1));
     return {
       name,
-      hashes,
+      passwordHashes: hashes,
       canWrite: !SAMPLE_WRITE_COMMANDS.every((command) => deniedCommands.includes(command)),
     };
   });

@@ -14,28 +14,28 @@ import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { settleAll } from '../../topologies/nodes/wait';
+import { awaitAllThenThrow } from '../../topologies/nodes/wait';
 import { inspectedMountsOf } from '../evidence/mounts';
 import { passwordsInDirective } from './link-logins';
 
 /** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */
 interface MountedFile {
   /** On the engine's host. */
-  readonly source: string;
+  readonly hostPath: string;
   /** The container's name, which a recreated container keeps. */
   readonly containerName: string;
-  readonly path: string;
+  readonly containerPath: string;
   /** Undefined if it does not exist. */
   readonly content: string | undefined;
 }
 
 interface ChangedFiles {
   /** On the engine's host. */
-  readonly paths: readonly string[];
+  readonly hostPaths: readonly string[];
   readonly remarks: readonly Text[];
 }
 
-export const findNoChangedFiles = async (): Promise<ChangedFiles> => ({ paths: [], remarks: [] });
+export const findNoChangedFiles = async (): Promise<ChangedFiles> => ({ hostPaths: [], remarks: [] });
 
 /**
  * Reads the configuration and cluster files of servers that were created elsewhere.
@@ -48,9 +48,11 @@ export async function trackMountedFiles(
 ) {
   if (origin !== 'discovered') return findNoChangedFiles;
   const engine = await monitor.connect();
-  const availableNodes = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
-  const files = await settleAll(availableNodes.map((node) => readMountedFiles(engine, node)));
-  const distinctFiles = firstOfEach(files.flat(), ({ source }) => source);
+  const availableNodes = nodes
+    .filter(hasContainer)
+    .filter(({ container }) => !container.isMachineUnreachable);
+  const files = await awaitAllThenThrow(availableNodes.map((node) => readMountedFiles(engine, node)));
+  const distinctFiles = firstOfEach(files.flat(), ({ hostPath: source }) => source);
   return () => findChangedFiles(engine, distinctFiles);
 }
 
@@ -61,15 +63,23 @@ async function readMountedFiles(
   const mounts =
     evidence?.container?.mounts ?? inspectedMountsOf(await inspectContainer(engine, container.id));
   if (!mounts.some(({ type, writable }) => type === 'bind' && writable)) return [];
-  const { configFile, clusterFile } = await readServerStartup(engine, container.id);
+  const { configFile, clusterConfigFile: clusterFile } = await readServerStartup(engine, container.id);
   const files: MountedFile[] = [];
   // A server that runs knows its file, whatever its start script does.
-  for (const configuredPath of [evidence?.configFile || evidence?.file?.path || configFile, clusterFile]) {
+  for (const configuredPath of [
+    evidence?.configFile || evidence?.sentinelConfigFile?.path || configFile,
+    clusterFile,
+  ]) {
     const path = configuredPath && posix.normalize(configuredPath);
     const mount = path ? findMountOf(path, mounts) : undefined;
     if (!path || mount?.type !== 'bind' || !mount.writable) continue;
     const content = await readContent(engine, container.name, path);
-    files.push({ source: mountSourcePath(path, mount), containerName: container.name, path, content });
+    files.push({
+      hostPath: mountSourcePath(path, mount),
+      containerName: container.name,
+      containerPath: path,
+      content,
+    });
   }
   return files;
 }
@@ -87,7 +97,7 @@ const readContent = async (
 async function findChangedFiles(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
   const paths: string[] = [];
   const remarks: Text[] = [];
-  for (const { source, containerName, path, content } of files) {
+  for (const { hostPath: source, containerName, containerPath: path, content } of files) {
     const currentContent = await readContent(engine, containerName, path).catch((error: unknown) => {
       if (!(error instanceof Failure)) throw error;
       remarks.push(text('It is not known whether {0} has changed: {1}', source, describeWithCause(error)));
@@ -105,7 +115,7 @@ async function findChangedFiles(engine: Engine, files: readonly MountedFile[]): 
       );
   }
   const summary = text('These files have changed during the repair of the servers: {0}', paths.join(', '));
-  return { paths, remarks: paths.length > 0 ? [summary, ...remarks] : remarks };
+  return { hostPaths: paths, remarks: paths.length > 0 ? [summary, ...remarks] : remarks };
 }
 
 const passwordsOf = (content: string): string[] =>

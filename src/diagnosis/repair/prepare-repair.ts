@@ -1,4 +1,4 @@
-import { allowsFixedAddress } from '../../core/docker/containers/helper-container';
+import { allowsStaticAddress } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { describeWithCause, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Repair, RepairKind } from '../../core/model/rules/remedy';
@@ -38,7 +38,7 @@ export async function prepareRepair(
       topology,
       await countKeysPerSlot(nodes, topology, slotsNeedingKeyCounts(repair, topology)),
       repair.kind === 'fixAddress'
-        ? await findNetworksWithoutFixedAddresses(engine, topology, repair.nodes)
+        ? await findNetworksWithoutStaticAddresses(engine, topology, repair.nodes)
         : [],
       repair.kind === 'startNodes' ? await findOutdatedMasterIds(monitor, topology, repair.nodes) : [],
     );
@@ -51,7 +51,7 @@ export async function prepareRepair(
 }
 
 /** The networks of these nodes in which the engine allows no fixed addresses. @throws Failure */
-async function findNetworksWithoutFixedAddresses(
+async function findNetworksWithoutStaticAddresses(
   engine: Engine,
   { nodes }: TopologySnapshot,
   nodeIds: readonly string[],
@@ -65,7 +65,7 @@ async function findNetworksWithoutFixedAddresses(
     ),
   );
   const checks = [...networksByName.values()].map(async ({ imageId, network }) =>
-    (await allowsFixedAddress(engine, imageId, network)) ? [] : [network.name],
+    (await allowsStaticAddress(engine, imageId, network)) ? [] : [network.name],
   );
   return (await Promise.all(checks)).flat();
 }
@@ -80,7 +80,7 @@ async function countKeysPerSlot(
     const keysBySlot = new Map<number, number>();
     for (let i = 0; i < slots.length; i += MAX_SLOTS_PER_PIPELINE) {
       const batch = slots.slice(i, i + MAX_SLOTS_PER_PIPELINE);
-      const counts = await countNodeKeysInSlots(nodes.of(id), batch);
+      const counts = await countNodeKeysInSlots(nodes.nodeById(id), batch);
       for (const [index, slot] of batch.entries()) if (counts[index]) keysBySlot.set(slot, counts[index]);
     }
     return [id, keysBySlot] as const;
@@ -115,7 +115,7 @@ async function refuseIfNodesUnqueried(
 ): Promise<RepairRefusal | undefined> {
   if (![...ROLE_REPAIRS, ...MEMBERSHIP_REPAIRS].includes(repair.kind)) return undefined;
   const mayBeMaster = (node: NodeSnapshot): boolean =>
-    node.intended !== 'sentinel' && !isListedAsReplica(node, topology);
+    node.intendedRole !== 'sentinel' && !isListedAsReplica(node, topology);
   // Pointing a replica at the only master is nothing that a sentinel would undo, so not all sentinels have to answer.
   const masters = mastersOf(topology);
   const keepsMaster = repair.kind === 'repoint' && masters.length === 1;

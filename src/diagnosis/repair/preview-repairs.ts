@@ -15,9 +15,9 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text, withEditorWording } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
-import type { FailoverStep } from '../../topologies/failover/failover-plan';
+import type { NodeCommandStep } from '../../topologies/failover/failover-plan';
 import { unintendedProblemsIn } from '../findings/repairs/recheck';
-import { findingIdOf, findingName } from '../repair-plans/finding-name';
+import { findingShortName, resolveFindingId } from '../repair-plans/finding-name';
 import {
   type PermanentConfigEdit,
   planPermanentEdits,
@@ -37,7 +37,7 @@ import { readNetworkAddressesEntry } from './network-addresses-entry';
 import { prepareRepair } from './prepare-repair';
 
 /** A plan's steps, as shown before anything is sent. */
-export const previewStepsOf = ({ steps }: RepairPlan): FailoverStep[] =>
+export const previewStepsOf = ({ steps }: RepairPlan): NodeCommandStep[] =>
   steps.map((step) => ({ what: step.what, node: step.node.name, commands: formatStepCommands(step) }));
 
 /** A finding, and how it would be repaired now. */
@@ -52,28 +52,28 @@ export interface FindingRepairPlan {
    * The edits for the user's own files or commands, as far as the containers show them. See {@link
    * editsForUnreadNodes}.
    */
-  readonly edits: readonly PermanentConfigEdit[];
+  readonly permanentEdits: readonly PermanentConfigEdit[];
 }
 
 export interface RepairRequest {
   /** A finding's name or id; undefined for all that can be repaired, and those that turn up meanwhile. */
-  readonly finding?: string | undefined;
+  readonly findingNameOrId?: string | undefined;
   readonly strategy?: RepairStrategyChoice;
   /** Whether the user's files are to be changed, which may help although the servers cannot be repaired. */
   readonly patchesFiles?: boolean;
   /** The rules whose problems in those files the user accepts. */
-  readonly ignore?: readonly string[] | undefined;
+  readonly ignoredRuleIds?: readonly string[] | undefined;
 }
 
 export interface RepairPreview {
   readonly examinedTopology: TopologySnapshot;
   readonly plans: readonly FindingRepairPlan[];
   /** The problems that these plans do not address. */
-  readonly remaining: readonly Finding[];
+  readonly remainingProblems: readonly Finding[];
   /** Remarks about the advice that the plans leave out. */
   readonly remarks: readonly Text[];
   /** With the patch for the user's files, as far as it is known before the servers are repaired. */
-  readonly nextStart: NextStartPrediction | undefined;
+  readonly nextStartPrediction: NextStartPrediction | undefined;
 }
 
 /**
@@ -84,7 +84,7 @@ export interface RepairPreview {
 export async function planRepairs(
   app: Application,
   topologyId: string,
-  { finding, strategy, patchesFiles, ignore }: RepairRequest,
+  { findingNameOrId: finding, strategy, patchesFiles, ignoredRuleIds: ignore }: RepairRequest,
 ): Promise<RepairPreview> {
   const { topology, findings } = await examineForRepair(app, topologyId);
   const selectedFindings =
@@ -101,7 +101,7 @@ export async function planRepairs(
   const refusal = attempts.find(
     (attempt, i) => attempt instanceof Failure && !isUnrequestedAdvice(selectedFindings[i]),
   );
-  const nextStart = await app.features.nextStartOf(
+  const nextStart = await app.featureHooks.predictNextComposeStart(
     app,
     { topology, findings },
     finding === undefined ? [] : selectedFindings,
@@ -121,8 +121,8 @@ export async function planRepairs(
     examinedTopology: topology,
     plans,
     remarks: isAllRefused ? [describeWithCause(refusal), ...remarks] : remarks,
-    nextStart,
-    remaining: unintendedProblemsIn(findings).filter((one) => !isAddressed(one)),
+    nextStartPrediction: nextStart,
+    remainingProblems: unintendedProblemsIn(findings).filter((one) => !isAddressed(one)),
   };
 }
 
@@ -131,7 +131,7 @@ const recreationRemark = (advice: Finding): Text =>
     text(
       '{0}. This finding is only advice, and its repair recreates containers, so it is repaired only if you specify it by name: {1}',
       advice.what,
-      findingName(advice),
+      findingShortName(advice),
     ),
     text(
       '{0}. This is only advice, and its repair recreates containers. To repair it anyway, choose Repair… on this finding in the dashboard.',
@@ -146,10 +146,10 @@ export const deliberateChoiceRemarks = (findings: readonly Finding[]): Text[] =>
       const cliMessage = text(
         '{0}. This is left as you configured it. To change it, repair it by name: {1}',
         choice.what,
-        findingName(choice),
+        findingShortName(choice),
       );
       // The dashboard has no button for a repair that is withheld.
-      if (choice.withheld)
+      if (choice.repairOnRequest)
         return withEditorWording(cliMessage, text('{0}. This is left as you configured it.'));
       return withEditorWording(
         cliMessage,
@@ -178,13 +178,13 @@ export async function examineForRepair(
 }
 
 function getRepairableFinding(findings: readonly Finding[], nameOrId: string): RepairableFinding {
-  const id = findingIdOf(findings, nameOrId);
+  const id = resolveFindingId(findings, nameOrId);
   const finding = findingToRepair(findings, id);
   if (finding) return finding;
-  const { remedy, commands = [] } = findings.find((f) => f.id === id) ?? {};
+  const { remedy, shellCommands: commands = [] } = findings.find((f) => f.id === id) ?? {};
   if (remedy?.kind === 'advice')
     throw new Failure(text('This cannot be repaired now: {0}', adviceWithCommands(remedy.text, commands)));
-  const names = repairableFindings(findings).map(findingName);
+  const names = repairableFindings(findings).map(findingShortName);
   throw new Failure(text('This problem no longer exists.'), {
     why: `repairable now: ${names.join(', ') || 'nothing'}`,
   });
@@ -199,12 +199,12 @@ export async function tryPlanRepairOfFinding(
   const planResult = await prepareRepair(app, examinedTopology.id, finding.remedy.repair);
   const plan = selectPlanByStrategy(planResult, strategy);
   if (plan instanceof Failure) return plan;
-  const edits = await readLastingEdits(app, examinedTopology, plan);
-  return { examinedTopology, finding, plan, strategies: strategiesOf(planResult), edits };
+  const edits = await readPermanentEdits(app, examinedTopology, plan);
+  return { examinedTopology, finding, plan, strategies: strategiesOf(planResult), permanentEdits: edits };
 }
 
 /** Must be called before the repair, which may rewrite the files. */
-export async function readLastingEdits(
+export async function readPermanentEdits(
   { monitor, log }: Application,
   topology: TopologySnapshot,
   plan: RepairPlan,
@@ -213,13 +213,16 @@ export async function readLastingEdits(
   const engine = await monitor.connect();
   const sources = topology.nodes
     .filter(hasContainer)
-    .filter(({ container }) => !container.machineIsAway)
-    .map(async ({ id, container }) => [id, (await readServerStartup(engine, container.id)).source] as const);
+    .filter(({ container }) => !container.isMachineUnreachable)
+    .map(
+      async ({ id, container }) =>
+        [id, (await readServerStartup(engine, container.id)).configSource] as const,
+    );
   const networks = new Set(
     topology.nodes
-      .filter(({ container }) => !container?.machineIsAway)
+      .filter(({ container }) => !container?.isMachineUnreachable)
       .flatMap(({ evidence }) => evidence?.container?.networks ?? [])
-      .flatMap(({ name, address, isFixed }) => (address && !isFixed ? name : [])),
+      .flatMap(({ name, address, isStatic }) => (address && !isStatic ? name : [])),
   );
   const subnets = [...networks].map((name) => readNetworkAddressesEntry(engine, name, log));
   const [sourceEntries, subnetEntries] = await Promise.all([Promise.all(sources), Promise.all(subnets)]);
@@ -233,24 +236,24 @@ export async function previewChosenPlan(
   finding: RepairableFinding,
   plan: RepairPlan,
 ): Promise<RepairPreview> {
-  const edits = await readLastingEdits(app, examinedTopology, plan);
+  const edits = await readPermanentEdits(app, examinedTopology, plan);
   return {
     examinedTopology,
-    nextStart: undefined,
-    plans: [{ examinedTopology, finding, plan, strategies: [], edits }],
-    remaining: [],
+    nextStartPrediction: undefined,
+    plans: [{ examinedTopology, finding, plan, strategies: [], permanentEdits: edits }],
+    remainingProblems: [],
     remarks: [],
   };
 }
 
 /** The edits for nodes whose files could not be read. */
-export const editsForUnreadNodes = (
-  plans: readonly Pick<FindingRepairPlan, 'edits'>[],
+export const editsForUnreadableFiles = (
+  plans: readonly Pick<FindingRepairPlan, 'permanentEdits'>[],
   nextStart: NextStartPrediction | undefined,
 ): Text[] =>
   groupBy(
-    withoutOverruledEdits(plans.flatMap(({ edits }) => edits)).filter(
-      ({ nodeIds }) => !nodeIds.every((id) => nextStart?.readNodeIds.includes(id)),
+    withoutOverruledEdits(plans.flatMap(({ permanentEdits: edits }) => edits)).filter(
+      ({ nodeIds }) => !nodeIds.every((id) => nextStart?.predictedNodeIds.includes(id)),
     ),
-    ({ what }) => JSON.stringify(what),
-  ).map(([{ what }]) => what);
+    ({ instruction: what }) => JSON.stringify(what),
+  ).map(([{ instruction: what }]) => what);

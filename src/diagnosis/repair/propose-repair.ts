@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { describeRepair } from '../../core/model/rules/repair-text';
 import { text } from '../../core/model/text';
-import { describeFailoverSteps } from '../../topologies/failover/failover-plan';
+import { describeNodeCommandSteps } from '../../topologies/failover/failover-plan';
 import type { Proposal } from '../../topologies/proposal';
 import type { KeyConflictResolver } from '../repair-plans/repair-plan';
 import { previewStepsOf, type RepairPreview, type RepairRequest } from './preview-repairs';
@@ -20,9 +20,12 @@ export function proposeRepair(
   return {
     title: first && !second ? first.finding.what : text('Repair all problems of {0}?', examinedTopology.name),
     remarks: [
-      ...plans.flatMap(({ plan }) => [describeRepair(plan.repair, examinedTopology.nodes), ...plan.costs]),
+      ...plans.flatMap(({ plan }) => [
+        describeRepair(plan.repair, examinedTopology.nodes),
+        ...plan.sideEffects,
+      ]),
       ...(recreatesContainers ? [text('Containers are recreated for this.')] : []),
-      ...(request.finding === undefined
+      ...(request.findingNameOrId === undefined
         ? [
             text(
               'Problems that appear during the repair are repaired too, unless repairing them could lose data or has another drawback.',
@@ -30,7 +33,7 @@ export function proposeRepair(
           ]
         : []),
     ],
-    lines: describeFailoverSteps(plans.flatMap(({ plan }) => previewStepsOf(plan))),
+    stepLines: describeNodeCommandSteps(plans.flatMap(({ plan }) => previewStepsOf(plan))),
     run: (operation) => runRepairs(app, preview, request, operation, resolveConflict),
   };
 }

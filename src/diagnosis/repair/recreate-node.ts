@@ -15,7 +15,7 @@ import {
   type NodeReplacementOptions,
   replaceNodeContainer,
 } from '../../topologies/apply/rolling-restart/replace-node';
-import type { Task } from '../../topologies/nodes/task';
+import type { TopologyOperationScope } from '../../topologies/nodes/operation-scope';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
 import { recordSettingsBeforeRestart } from '../../topologies/temporary-changes/note-changes';
@@ -37,16 +37,16 @@ const SENTINEL_CONFIG_FILE = 'sentinel.conf';
  * @throws Failure, Cancelled
  */
 export async function recreateNode(
-  task: Task<NodeProvisioner>,
+  scope: TopologyOperationScope<NodeProvisioner>,
   step: RecreateStep,
   remarks: Text[],
 ): Promise<void> {
-  const { monitor, topology } = task;
+  const { monitor, topology } = scope;
   const engine = await monitor.connect();
   const node = nodeOfStep(topology, step);
   const changes = await planContainerChanges(engine, node, step);
   const settingsToRestore =
-    node.answer.kind === 'data' ? await recordSettingsBeforeRestart(monitor, node) : undefined;
+    node.pollResult.kind === 'data' ? await recordSettingsBeforeRestart(monitor, node) : undefined;
   const restoreSettings = async (): Promise<void> => {
     const results = (await settingsToRestore?.undo()) ?? [];
     remarks.push(...results.flatMap(describeRefusedSettings), ...describeUndoProblems(results));
@@ -57,10 +57,10 @@ export async function recreateNode(
     await restoreSettings();
   };
   try {
-    await replaceNodeContainer(task, node, { ...changes, restore: restoreSettingsOnceLoaded }, remarks);
+    await replaceNodeContainer(scope, node, { ...changes, afterCommit: restoreSettingsOnceLoaded }, remarks);
   } catch (error) {
     // The old container may have been started again, which loses the same settings.
-    if (error instanceof LockLostFailure) await settingsToRestore?.abandon();
+    if (error instanceof LockLostFailure) await settingsToRestore?.leaveForLaterUndo();
     else await restoreSettings().catch(warnOnError(monitor.log, `the settings of ${node.name}`));
     throw error;
   }
@@ -81,7 +81,7 @@ async function planContainerChanges(
     const { Mounts } = await inspectContainer(engine, oldId, signal);
     if ((Mounts ?? []).some((m) => isWithinPath(folder, m.Destination))) return;
     await copyData(newId, signal).catch((error: unknown) => {
-      if (node.intended !== 'sentinel' || !isNotFoundError(error)) throw error;
+      if (node.intendedRole !== 'sentinel' || !isNotFoundError(error)) throw error;
     });
   };
   switch (change.kind) {
@@ -95,7 +95,7 @@ async function planContainerChanges(
     case 'modules': {
       const { modules } = change;
       return {
-        containerChanges: { modules },
+        containerChanges: { bundledModules: modules },
         prepareNewContainer: async (newId, signal) => {
           await copyDataUnlessMounted(newId, signal);
           await copyUnmountedFile(engine, node, newId, modules.configFile, signal);
@@ -103,10 +103,10 @@ async function planContainerChanges(
       };
     }
     case 'fixedAddress':
-      return { containerChanges: { fixedAddress: true }, prepareNewContainer: copyDataUnlessMounted };
+      return { containerChanges: { staticAddress: true }, prepareNewContainer: copyDataUnlessMounted };
     case 'publish':
       return {
-        containerChanges: { publish: { port: node.port, hostIp: '127.0.0.1' } },
+        containerChanges: { portToPublish: { port: node.port, hostIp: '127.0.0.1' } },
         prepareNewContainer: copyDataUnlessMounted,
       };
   }
@@ -158,7 +158,7 @@ async function planSentinelFileMove(
   const hasPersistentDataDir = (Mounts ?? []).some(
     (m) => m.Destination === DATA_DIR && (m.Type === 'bind' || !/^[0-9a-f]{64}$/.test(m.Name ?? '')),
   );
-  const unsavedState = node.answer.kind === 'sentinel' ? node.answer : undefined;
+  const unsavedState = node.pollResult.kind === 'sentinel' ? node.pollResult : undefined;
   const file = {
     path: SENTINEL_CONFIG_FILE,
     content: rewriteSentinelFile(content.toString('utf8'), unsavedState),

@@ -25,10 +25,11 @@ export async function renewCertificate(
   const { monitor, topology, operation } = context;
   const node = nodeOfStep(topology, step);
   const certificate = await issueNodeCertificate(context, node);
-  if (step.how === 'restart') await restartNodes({ monitor, operation }, [node.id]);
-  if (step.how === 'reload')
+  if (step.action === 'restart') await restartNodes({ monitor, operation }, [node.id]);
+  if (step.action === 'reload')
     await sendStepCommands(context, { ...step, kind: 'command', commands: [RELOAD_CERTIFICATES_COMMAND] });
-  if (certificate && step.how !== 'atNextStart') await waitUntilCertificateServed(context, node, certificate);
+  if (certificate && step.action !== 'atNextStart')
+    await waitUntilCertificateServed(context, node, certificate);
 }
 
 /** How long a restarted sentinel may take to accept connections. */
@@ -58,6 +59,6 @@ async function waitUntilCertificateServed(
   await waitUntil(text('waiting for {0} to present its new certificate', name), checkCertificate, {
     signal,
     timeoutMs: CERTIFICATE_SERVED_TIMEOUT_MS,
-    everyMs: 250,
+    pollIntervalMs: 250,
   });
 }

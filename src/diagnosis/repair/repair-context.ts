@@ -23,7 +23,7 @@ export interface RunningRepair extends RepairContext {
   /** Remarks for the result, also after a failure. Steps add to them. */
   readonly remarks: Text[];
   /** A failure for each key of which both values are kept. They fail the repair at its end. */
-  readonly conflicts: Failure[];
+  readonly keyConflictFailures: Failure[];
   /** Blocks writes on the nodes whose data the repair replaces. */
   readonly writeBlocks: WriteBlocks;
 }

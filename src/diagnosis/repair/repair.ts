@@ -22,7 +22,7 @@ import {
   recheckAfterRepair,
   unintendedProblemsIn,
 } from '../findings/repairs/recheck';
-import { findingName } from '../repair-plans/finding-name';
+import { findingShortName } from '../repair-plans/finding-name';
 import type { KeyConflictResolver, RepairOf, RepairPlan } from '../repair-plans/repair-plan';
 import {
   findingsFingerprint,
@@ -38,7 +38,7 @@ import { findNoChangedFiles, trackMountedFiles } from './mounted-files';
 import { prepareRepair } from './prepare-repair';
 import {
   deliberateChoiceRemarks,
-  editsForUnreadNodes,
+  editsForUnreadableFiles,
   examineForRepair,
   type FindingRepairPlan,
   planRepairs,
@@ -55,11 +55,11 @@ export interface RepairOutcome extends RepairRecheckResult {
   /** The findings that are gone, and what was done about each. */
   readonly repaired: readonly { readonly finding: Finding; readonly done: Text }[];
   /** The edits for the user's files or commands, where no file could be read. */
-  readonly edits: readonly Text[];
+  readonly manualEdits: readonly Text[];
   /** Whether a problem returns without those edits. Edits that only follow advice are optional. */
-  readonly needsEdits?: boolean;
+  readonly needsManualEdits?: boolean;
   /** Undefined unless Compose has started the topology. */
-  readonly nextStart?: NextStartPrediction | undefined;
+  readonly nextStartPrediction?: NextStartPrediction | undefined;
   /** Whether a patch was planned before the repair, which has since changed what the files need. */
   readonly isPatchRevised?: boolean;
   /** The mounted files that changed while the servers were repaired, as paths on the engine's host. */
@@ -95,18 +95,20 @@ export async function runRepairs(
   {
     examinedTopology: topologyBefore,
     plans,
-    remaining,
+    remainingProblems: remaining,
     remarks: previewRemarks,
-    nextStart: plannedNextStart,
+    nextStartPrediction: plannedNextStart,
   }: RepairPreview,
-  { finding: requestedFinding, strategy, patchesFiles, ignore }: RepairRequest,
+  { findingNameOrId: requestedFinding, strategy, patchesFiles, ignoredRuleIds: ignore }: RepairRequest,
   operation: OperationContext,
   resolveConflict: KeyConflictResolver = async () => 'leave',
 ): Promise<RepairOutcome> {
   // A loss that was not accepted must not hold up the other repairs.
-  const heldBackPlans =
-    requestedFinding === undefined && !operation.acceptLoss ? plans.filter(({ plan }) => plan.losses) : [];
-  const agreedPlans = plans.filter((one) => !heldBackPlans.includes(one));
+  const skippedLossyPlans =
+    requestedFinding === undefined && !operation.acceptLoss
+      ? plans.filter(({ plan }) => plan.lossesNeedingConsent)
+      : [];
+  const agreedPlans = plans.filter((one) => !skippedLossyPlans.includes(one));
   const run: RepairRun = {
     app,
     topologyBefore,
@@ -118,10 +120,10 @@ export async function runRepairs(
     hasFilesToFix: patchesFiles === true && Boolean(plannedNextStart?.problems.length),
     appliedPlans: [],
     remarks: [],
-    check: recheckAfterRepair(
+    latestRecheck: recheckAfterRepair(
       topologyBefore,
       topologyBefore,
-      [...findingsOf(heldBackPlans), ...remaining],
+      [...findingsOf(skippedLossyPlans), ...remaining],
       [],
     ),
   };
@@ -138,29 +140,29 @@ export async function runRepairs(
     const { remarks } = await findChangedFiles();
     for (const remark of distinctTexts([
       ...run.remarks,
-      ...editsForUnreadNodes(run.appliedPlans, undefined),
+      ...editsForUnreadableFiles(run.appliedPlans, undefined),
       ...remarks,
     ]))
-      operation.step(remark);
+      operation.reportStep(remark);
     throw withRemarks(error, remarks);
   }
   const fileChanges = await findChangedFiles();
   // A deliberate choice may have become visible only during the repair, such as that of a replica which was stopped.
   const deliberateChoiceNotes =
-    requestedFinding === undefined ? deliberateChoiceRemarks(run.check.advice) : [];
-  const result = toOutcome(run.appliedPlans, run.check, [
+    requestedFinding === undefined ? deliberateChoiceRemarks(run.latestRecheck.advisoryFindings) : [];
+  const result = toOutcome(run.appliedPlans, run.latestRecheck, [
     ...run.remarks,
     ...fileChanges.remarks,
     ...previewRemarks,
     ...deliberateChoiceNotes,
   ]);
-  const { examinedTopology: topology, remaining: problems, advice } = result;
+  const { examinedTopology: topology, remainingProblems: problems, advisoryFindings: advice } = result;
   const mustPersist = ({ severity }: Finding): boolean =>
     requestedFinding !== undefined || severity !== 'info';
   const nextStart =
     run.appliedPlans.length === 0 && plannedNextStart
       ? plannedNextStart
-      : await app.features.nextStartOf(
+      : await app.featureHooks.predictNextComposeStart(
           app,
           { topology, findings: [...problems, ...advice] },
           findingsOf(plans).filter(mustPersist),
@@ -169,12 +171,12 @@ export async function runRepairs(
   const persistentPlans = run.appliedPlans.filter(({ finding }) => mustPersist(finding));
   return {
     ...result,
-    nextStart,
+    nextStartPrediction: nextStart,
     isPatchRevised:
       plannedNextStart?.patch !== undefined && plannedNextStart.patch.diff !== nextStart?.patch?.diff,
-    changedFiles: fileChanges.paths,
-    edits: editsForUnreadNodes(run.appliedPlans, nextStart),
-    needsEdits: editsForUnreadNodes(persistentPlans, nextStart).length > 0,
+    changedFiles: fileChanges.hostPaths,
+    manualEdits: editsForUnreadableFiles(run.appliedPlans, nextStart),
+    needsManualEdits: editsForUnreadableFiles(persistentPlans, nextStart).length > 0,
   };
 }
 
@@ -197,7 +199,7 @@ interface RepairRun {
   readonly hasFilesToFix: boolean;
   readonly appliedPlans: FindingRepairPlan[];
   readonly remarks: Text[];
-  check: RepairRecheckResult;
+  latestRecheck: RepairRecheckResult;
   /** The plans for the next round, set if the latest recheck ended early because there is more to repair. */
   nextPlans?: UnpreviewedPlans | undefined;
 }
@@ -218,10 +220,11 @@ async function runLaterRounds(run: RepairRun, initialFindings: readonly Finding[
       ? [findingsFingerprint(initialFindings), findingsFingerprint(unintendedProblemsIn(initialFindings))]
       : [],
   );
-  for (let round = 2; !run.check.resolved; round++) {
-    const { examinedTopology, advice } = run.check;
+  for (let round = 2; !run.latestRecheck.isResolved; round++) {
+    const { examinedTopology, advisoryFindings: advice } = run.latestRecheck;
     // If no problem is left and it is still not healthy, advice may be about the reason, such as a replica that is gone.
-    const remaining = run.check.remaining.length > 0 ? run.check.remaining : advice;
+    const remaining =
+      run.latestRecheck.remainingProblems.length > 0 ? run.latestRecheck.remainingProblems : advice;
     const { plans, obstacles } =
       run.nextPlans ?? (await planUnpreviewedRepairs(run, remaining, examinedTopology));
     run.nextPlans = undefined;
@@ -234,7 +237,7 @@ async function runLaterRounds(run: RepairRun, initialFindings: readonly Finding[
         text('The repair stopped after {0} rounds, because new problems keep appearing.', MAX_REPAIR_ROUNDS),
       ];
     earlierFingerprints.add(findingsFingerprint(remaining));
-    run.operation.step(text('Round {0}: repairing what is left', round));
+    run.operation.reportStep(text('Round {0}: repairing what is left', round));
     const stopReason = await tryRound(run, plans, round);
     if (stopReason) return [stopReason];
   }
@@ -257,7 +260,7 @@ async function tryRound(
     const isTotalFailure = round === 1 && run.appliedPlans.length === 0 && !run.hasFilesToFix;
     if (!(error instanceof Failure) || error instanceof LockLostFailure || isTotalFailure) throw error;
     const { topology, findings } = await examineForRepair(run.app, run.topologyBefore.id);
-    run.check = recheckAfterRepair(run.topologyBefore, topology, findings, findingsOf(plans));
+    run.latestRecheck = recheckAfterRepair(run.topologyBefore, topology, findings, findingsOf(plans));
     return text('The repair stopped in round {0}: {1}', round, explanationOf(error, '\n'));
   }
 }
@@ -298,7 +301,7 @@ const refusalRemark = (refusal: Failure, finding: Finding): Text =>
     ? withEditorWording(
         text(
           'This needs your decision: repair {0} with {1} ({2}).',
-          findingName(finding),
+          findingShortName(finding),
           userActionTitle('chooseStrategy'),
           refusal.strategies.map(({ name }) => name).join(', '),
         ),
@@ -314,13 +317,13 @@ function riskRemark(
   { finding, plan }: FindingRepairPlan,
   { agreedPlans, appliedPlans }: RepairRun,
 ): Text | undefined {
-  const loss = joinTexts(plan.losses ?? [], ' ');
+  const loss = joinTexts(plan.lossesNeedingConsent ?? [], ' ');
   if (loss)
     return withEditorWording(
       text(
         '{0} To go ahead, repair {1} with {2}.',
         loss,
-        findingName(finding),
+        findingShortName(finding),
         userActionTitle('acceptLoss'),
       ),
       text('{0} To go ahead, choose Repair… on this finding in the dashboard.'),
@@ -336,7 +339,7 @@ function riskRemark(
     withEditorWording(
       text(
         'This problem is repaired only if you specify it by name ({0}), because the repair has a drawback: {1}',
-        findingName(finding),
+        findingShortName(finding),
         risk,
       ),
       text(
@@ -381,12 +384,18 @@ async function runRound(
     };
     if (plan && isAllowed(plan)) {
       const joinedPlans = currentPlans.map((one) => ({ ...one, plan }));
-      run.check = await runPlanAndRecheck(run, joinedPlans, plan, followUp, operation);
+      run.latestRecheck = await runPlanAndRecheck(run, joinedPlans, plan, followUp, operation);
       hasChanged = true;
     } else if (currentPlans.length > 1) {
       groups.unshift(...currentPlans.map((one) => [one]));
     } else if (groups.length === 0) {
-      run.check = await waitForRepairResult(app, topologyBefore, findingsOf(group), followUp, operation);
+      run.latestRecheck = await waitForRepairResult(
+        app,
+        topologyBefore,
+        findingsOf(group),
+        followUp,
+        operation,
+      );
     }
   }
 }
@@ -447,7 +456,7 @@ async function reapplyInterruptedChange(
   repair: RepairOf<'finishChange'>,
   operation: OperationContext,
 ): Promise<readonly Text[]> {
-  await app.monitor.relist();
+  await app.monitor.relistTopologies();
   const planResult = await prepareRepair(app, topologyBefore.id, repair);
   if (planResult.kind === 'cannot') throw new Failure(planResult.why);
   const topology = requireTopologyExists(app.monitor.store.get(topologyBefore.id));
@@ -469,13 +478,13 @@ async function runPlanAndRecheck(
 ): Promise<RepairOutcome> {
   const { app, topologyBefore, resolveConflict } = run;
   const findings = findingsOf(findingPlans);
-  const describeEnd = ({ resolved, summary }: RepairOutcome) =>
+  const describeEnd = ({ isResolved: resolved, summary }: RepairOutcome) =>
     ({ severity: resolved ? 'good' : 'warning', what: summary }) as const;
   const operationOptions = {
     progressTitle: text('Repairing {0}', topologyBefore.name),
-    entry: {
+    activityEntry: {
       nodes: [...new Set(findings.flatMap(({ nodes }) => nodes))],
-      stepActions: [],
+      actionsShownAsSteps: [],
       describeOutcome: describeEnd,
     },
   };
@@ -506,7 +515,7 @@ function toOutcome(
   remarks: readonly Text[],
 ): RepairOutcome {
   const solvedPlans = appliedPlans.filter(
-    ({ finding }) => !findCurrentFinding(recheckResult.remaining, finding.id),
+    ({ finding }) => !findCurrentFinding(recheckResult.remainingProblems, finding.id),
   );
   // A finding may have taken two rounds.
   const repaired = groupBy(solvedPlans, ({ finding }) => finding.id).map(([{ finding, plan }]) => ({
@@ -514,8 +523,14 @@ function toOutcome(
     done: describeCompletedPlan(plan),
   }));
   const doneSummary = joinTexts(distinctTexts(repaired.map((one) => one.done)), '. ');
-  const result = { ...recheckResult, repaired, remarks: distinctTexts(remarks), edits: [], changedFiles: [] };
-  if (recheckResult.resolved)
+  const result = {
+    ...recheckResult,
+    repaired,
+    remarks: distinctTexts(remarks),
+    manualEdits: [],
+    changedFiles: [],
+  };
+  if (recheckResult.isResolved)
     return { ...result, summary: doneSummary ?? text('There is nothing to repair') };
   if (doneSummary) return { ...result, summary: text('{0}, but problems remain', doneSummary) };
   const summary =

@@ -52,11 +52,11 @@ interface KeyReturnContext {
   readonly context: RepairContext;
   readonly operation: OperationContext;
   /** Set if keys are protected from eviction. Called with the error if that protection may be lost. */
-  readonly onProtectionLost: ((why: string) => void) | undefined;
+  readonly onEvictionProtectionLost: ((why: string) => void) | undefined;
   /** The keys, of all slots, of which both values are kept. */
   readonly undecidedKeys: Buffer[];
   /** The accepted loss of compaction rules, once one was found. */
-  readonly lostRules: Text[];
+  readonly lostCompactionRules: Text[];
 }
 
 /**
@@ -71,8 +71,8 @@ export async function returnKeysToSlotOwner(context: RepairStepContext, step: Re
   const { topology, operation } = context;
   using nodes = new MigrationNodePool(context.monitor, topology);
   const login = await context.monitor.credentials.loginOf(topology.id, 'admin');
-  const from = nodes.of(step.node.id);
-  const owner = nodes.of(step.owner.id);
+  const from = nodes.nodeById(step.node.id);
+  const owner = nodes.nodeById(step.owner.id);
   assertNotReplaced(step, topology);
   // An earlier step may have just given these slots to the owner.
   await waitForBusMessagesFrom(owner, from, operation.signal);
@@ -89,7 +89,9 @@ export async function returnKeysToSlotOwner(context: RepairStepContext, step: Re
   const lostRules: Text[] = [];
   await operation.assertLockHeld?.();
   const slots = [...eachSlot(step.slots)];
-  for (const slot of step.areHidden ? await findSlotsWithKeys(from, owner, slots, operation) : slots) {
+  for (const slot of step.areKeysHiddenUntilImport
+    ? await findSlotsWithKeys(from, owner, slots, operation)
+    : slots) {
     throwIfCancelled(operation.signal);
     await returnKeysOfSlot({
       from,
@@ -98,15 +100,15 @@ export async function returnKeysToSlotOwner(context: RepairStepContext, step: Re
       login,
       context,
       operation,
-      onProtectionLost,
+      onEvictionProtectionLost: onProtectionLost,
       undecidedKeys,
-      lostRules,
+      lostCompactionRules: lostRules,
     });
   }
   assertNotReplaced(step, await refreshExaminedTopology(context, topology.id));
   context.remarks.push(...nonKeyDataRemarks, ...remarks, ...lostRules);
   if (undecidedKeys[0])
-    context.conflicts.push(keyConflictFailure({ source: owner, target: from }, undecidedKeys[0]));
+    context.keyConflictFailures.push(keyConflictFailure({ source: owner, target: from }, undecidedKeys[0]));
 }
 
 /**
@@ -117,8 +119,8 @@ export async function returnKeysToSlotOwner(context: RepairStepContext, step: Re
 function assertNotReplaced({ node, owner }: ReturnKeysStep, topology: TopologySnapshot): void {
   const masters = respondingClusterMasters(topology);
   for (const { id, name } of [node, owner]) {
-    const selfEntry = masters.find((master) => master.node.id === id)?.self;
-    const claimsSlotsWithHigherEpoch = ({ self }: AddressedClusterMember): boolean =>
+    const selfEntry = masters.find((master) => master.node.id === id)?.ownEntry;
+    const claimsSlotsWithHigherEpoch = ({ ownEntry: self }: AddressedClusterMember): boolean =>
       selfEntry !== undefined &&
       self.configEpoch > selfEntry.configEpoch &&
       intersectSlots(self.slots, selfEntry.slots).length > 0;
@@ -142,7 +144,7 @@ async function findSlotsWithKeys(
     throwIfCancelled(operation.signal);
     await operation.assertLockHeld?.();
     const batch = slots.slice(i, i + MAX_SLOTS_PER_PIPELINE);
-    const replies = await from.controlConnection.runAll(
+    const replies = await from.controlConnection.runAllOrThrow(
       batch.map(String).flatMap((slot) => [
         ['CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.clusterId],
         ['CLUSTER', 'COUNTKEYSINSLOT', slot],
@@ -156,7 +158,7 @@ async function findSlotsWithKeys(
 }
 
 async function returnKeysOfSlot(keyReturn: Omit<KeyReturnContext, 'database'>): Promise<void> {
-  const { from, owner, slot, undecidedKeys, lostRules, operation } = keyReturn;
+  const { from, owner, slot, undecidedKeys, lostCompactionRules: lostRules, operation } = keyReturn;
   const undecidedCountBefore = undecidedKeys.length;
   // A client that was redirected here earlier may create a key just before the slot is closed.
   do {
@@ -177,14 +179,15 @@ async function runInDatabase(
   database: number,
   ...commands: readonly RedisCommand[]
 ): Promise<BytesReply | ServerError | undefined> {
-  if (database === 0) return (await controlConnection.batchBytes(commands, REPLY_TIMEOUT_MS)).at(-1);
+  if (database === 0)
+    return (await controlConnection.runAllSettledAsBytes(commands, REPLY_TIMEOUT_MS)).at(-1);
   const select = ['SELECT', String(database)];
   // SELECT is sent alone first, because the commands would otherwise run in database 0 after a refusal.
-  const [selectReply] = await controlConnection.batch([select, ['SELECT', '0']], REPLY_TIMEOUT_MS);
+  const [selectReply] = await controlConnection.runAllSettled([select, ['SELECT', '0']], REPLY_TIMEOUT_MS);
   if (selectReply instanceof ServerError) throw selectReply;
-  return (await controlConnection.batchBytes([select, ...commands, ['SELECT', '0']], REPLY_TIMEOUT_MS)).at(
-    -2,
-  );
+  return (
+    await controlConnection.runAllSettledAsBytes([select, ...commands, ['SELECT', '0']], REPLY_TIMEOUT_MS)
+  ).at(-2);
 }
 
 async function migrateAllKeysOfSlot(keyReturn: KeyReturnContext): Promise<void> {
@@ -243,14 +246,14 @@ async function askWhichToKeep(keyReturn: KeyReturnContext, key: Buffer): Promise
   return context.resolveConflict({
     key: formatKeyForMessage(key),
     slot,
-    owner: { node: owner.name, value: ownerValue },
-    other: { node: from.name, value: sourceValue },
+    ownerValue: { node: owner.name, summary: ownerValue },
+    otherValue: { node: from.name, summary: sourceValue },
   });
 }
 
 /** @returns the node's error, if any */
 function migrate(
-  { from, owner, database, login, onProtectionLost }: KeyReturnContext,
+  { from, owner, database, login, onEvictionProtectionLost: onProtectionLost }: KeyReturnContext,
   keys: readonly Buffer[],
   replace: boolean,
 ): Promise<ServerError | undefined> {

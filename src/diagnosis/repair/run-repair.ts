@@ -25,9 +25,9 @@ import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import { planPromotions } from '../../topologies/failover/plan-failover';
 import { runPromotion } from '../../topologies/failover/promote';
 import { runFailover } from '../../topologies/failover/run-failover';
-import { releaseHolds } from '../../topologies/holds/release-holds';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import { shardOfNode } from '../../topologies/nodes/shard-roles';
+import { releasePromotionBlocks } from '../../topologies/promotion-blocks/release-promotion-blocks';
 import { finishInterruptedAddition, removeUnfinishedAddition } from '../../topologies/scaling/add-nodes';
 import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../topologies/slots/close-migration';
 import { finishInterruptedCreation } from '../../topologies/start-stop/bring-up';
@@ -75,19 +75,19 @@ export async function executeRepairPlan(
     const topology = requireTopologyExists(context.diagnostics.topologyWithEvidence(topologyId));
     assertLossAccepted(
       operation,
-      plan.losses ?? [],
+      plan.lossesNeedingConsent ?? [],
       withNothingChanged(text('If you go on, data that would be lost is backed up first.')),
     );
-    const task = { ...context, topology, operation };
-    await using writeBlocks = new WriteBlocks(task);
-    const remarks = await backUpOverwrittenNodes(task, plan.overwrites ?? [], writeBlocks);
+    const scope = { ...context, topology, operation };
+    await using writeBlocks = new WriteBlocks(scope);
+    const remarks = await backUpOverwrittenNodes(scope, plan.overwrites ?? [], writeBlocks);
     const conflicts: Failure[] = [];
-    const runningRepair = { ...context, operation, remarks, conflicts, writeBlocks };
+    const runningRepair = { ...context, operation, remarks, keyConflictFailures: conflicts, writeBlocks };
     for (const [i, step] of plan.steps.entries()) {
       throwIfCancelled(operation.signal);
       // Keys that belong to other masters still return, but a slot with two values of a key has to stay open.
       if (conflicts[0] && step.kind !== 'returnKeys') break;
-      operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
+      operation.reportStep(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
       await runStep(runningRepair, topologyId, step).catch((error: unknown) => {
         const failure = wrapServerError(text('The repair failed on {0}', step.node.name), error);
         throw withCompletedStepCount(failure, i, plan.steps.length, remarks);
@@ -98,8 +98,8 @@ export async function executeRepairPlan(
     // Say the plan already warns that a node cannot save its config file,
     // and another step on that node runs into the same obstacle. The user is told only once.
     const plannedWarnings = plan.steps.flatMap((step) =>
-      step.kind === 'command' && step.obstacle
-        ? unsavedConfigRemarks([{ node: step.node.name, obstacle: step.obstacle }])
+      step.kind === 'command' && step.configSaveObstacle
+        ? unsavedConfigRemarks([{ node: step.node.name, obstacle: step.configSaveObstacle }])
         : [],
     );
     return [
@@ -114,7 +114,7 @@ export async function executeRepairPlan(
 async function runStep(runningRepair: RunningRepair, topologyId: string, step: RepairStep): Promise<void> {
   const { operation } = runningRepair;
   const context = { ...runningRepair, topology: await refreshExaminedTopology(runningRepair, topologyId) };
-  const refusal = step.unless?.(context.topology);
+  const refusal = step.whyMustNotRun?.(context.topology);
   if (refusal) throw new Failure(refusal);
   const perform = async (): Promise<void> => {
     await operation.assertLockHeld?.();
@@ -123,7 +123,7 @@ async function runStep(runningRepair: RunningRepair, topologyId: string, step: R
   };
   await perform();
   if (step.until) await waitForStepCondition(context, step.node, step.until, perform);
-  if (step.restMs) await cancelableDelay(step.restMs, operation.signal);
+  if (step.delayAfterMs) await cancelableDelay(step.delayAfterMs, operation.signal);
 }
 
 /** Adds to a failure how many steps were completed. */
@@ -153,7 +153,7 @@ function withCompletedStepCount(
 }
 
 /** How long a failover that is under way may delay the end of a hold. */
-const HOLD_RELEASE_TIMEOUT_MS = 20_000;
+const UNBLOCK_PROMOTION_TIMEOUT_MS = 20_000;
 
 /** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
 async function executeStep(context: RepairStepContext, step: RepairStep): Promise<void> {
@@ -161,9 +161,9 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
   switch (step.kind) {
     case 'command': {
       const obstacle = await sendStepCommands(context, step);
-      if (obstacle && obstacle !== step.obstacle)
+      if (obstacle && obstacle !== step.configSaveObstacle)
         remarks.push(...unsavedConfigRemarks([{ node: step.node.name, obstacle }]));
-      else if (!step.obstacle && topology.origin === 'discovered' && writesConfigFile(step))
+      else if (!step.configSaveObstacle && topology.origin === 'discovered' && writesConfigFile(step))
         remarks.push(text('Saved in the configuration file of {0}.', step.node.name));
       return;
     }
@@ -175,7 +175,7 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
       await runFailover({ monitor, operation }, topology.id, step.node.id);
       return;
     case 'endMoves': {
-      const endMigration = step.how === 'finish' ? finishOpenSlotMoves : undoOpenSlotMoves;
+      const endMigration = step.action === 'finish' ? finishOpenSlotMoves : undoOpenSlotMoves;
       const { outcome, remarks: migrationRemarks } = await endMigration(
         { monitor, operation },
         migrations,
@@ -197,16 +197,18 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
     case 'settle':
       return resolveInterruptedRecreation(context, step);
     case 'release': {
-      const [remainingHold] = await releaseHolds(context, topology.id, { waitMs: HOLD_RELEASE_TIMEOUT_MS });
-      if (remainingHold) throw new Failure(remainingHold.what);
+      const [remainingBlockRemark] = await releasePromotionBlocks(context, topology.id, {
+        waitMs: UNBLOCK_PROMOTION_TIMEOUT_MS,
+      });
+      if (remainingBlockRemark) throw new Failure(remainingBlockRemark.what);
       return;
     }
     case 'finishCreation':
       return finishInterruptedCreation({ monitor, operation }, topology.id);
     case 'endAddition':
-      if (step.how === 'finish')
+      if (step.action === 'finish')
         remarks.push(...(await finishInterruptedAddition({ monitor, operation }, step.node.id)));
-      else await removeUnfinishedAddition(context, step.addition);
+      else await removeUnfinishedAddition(context, step.additionId);
       return;
     case 'rebuild': {
       const ids = startableNodes(topology).map(({ id }) => id);
@@ -216,10 +218,10 @@ async function executeStep(context: RepairStepContext, step: RepairStep): Promis
     }
     case 'start': {
       const resumeRemarks =
-        step.how === 'start'
+        step.action === 'start'
           ? []
           : await resumePausedSentinels({ monitor, operation }, topology.id, [step.node.id]);
-      const startOrUnpause = step.how === 'start' ? startNodes : unpauseNodes;
+      const startOrUnpause = step.action === 'start' ? startNodes : unpauseNodes;
       const startRemarks = await startOrUnpause({ monitor, operation }, [step.node.id]);
       // Later steps change the roles that other remarks are about.
       remarks.push(
@@ -244,7 +246,12 @@ function findSamePlan(agreedPlan: RepairPlan, planResult: RepairPlanResult): Rep
 
 const stepsKeyOf = ({ steps }: RepairPlan): string =>
   JSON.stringify(
-    steps.map((step) => [step.kind, step.node.id, 'how' in step ? step.how : '', formatStepCommands(step)]),
+    steps.map((step) => [
+      step.kind,
+      step.node.id,
+      'action' in step ? step.action : '',
+      formatStepCommands(step),
+    ]),
   );
 
 /**
@@ -254,7 +261,7 @@ const stepsKeyOf = ({ steps }: RepairPlan): string =>
  */
 async function promoteReplica(
   context: RepairStepContext,
-  { node: replicaRef, kills, isForStart }: PromoteStep,
+  { node: replicaRef, masterIdToKill: kills, startsOldMasterLater: isForStart }: PromoteStep,
 ): Promise<void> {
   const { monitor, topology, operation, remarks } = context;
   const shard = shardOfNode(topology, replicaRef.id);
@@ -287,7 +294,7 @@ async function joinNetwork(context: RepairStepContext, step: JoinNetworkStep): P
   const reconnectRemarks = isPausedOrCutOff(node)
     ? await reconnectNode({ monitor, operation }, node, connect)
     : await connect();
-  await monitor.relist();
+  await monitor.relistTopologies();
   remarks.push(...(reconnectRemarks ?? []).map(({ what }) => what));
 }
 

@@ -11,9 +11,9 @@ import { observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
-import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
+import { NoReplyError, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { FOLLOW_NOBODY_COMMAND, PROMOTE_COMMAND } from '../../topologies/failover/failover-plan';
+import { PROMOTE_COMMAND, REPLICAOF_PORT_ZERO_COMMAND } from '../../topologies/failover/failover-plan';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { retryableFailure } from '../../topologies/nodes/server-errors';
 import { readStartConfigs, saveSettingsToConfigFile } from '../../topologies/nodes/start-config';
@@ -36,19 +36,19 @@ export async function sendStepCommands(
 ): Promise<ConfigSaveObstacle | undefined> {
   const { monitor, topology, writeBlocks } = context;
   const logins = await loginsFor(monitor, topology, step);
-  const plannedCommands = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
+  const plannedCommands = [...step.commands, ...(logins.sentinel ? (step.commandsIfPasswordSet ?? []) : [])];
   const commands = plannedCommands.map((command) => {
     const completeCommand = fillInLogin(command, logins);
     if (!completeCommand) throw unknownPasswordFailure(step);
     return completeCommand;
   });
-  const startConfig = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
+  const startConfig = step.configFilePath && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
   await stopWritesBeforeDemotion(connection, step, topology);
   const [prefixCommands, suffixCommands] = commands.some(([name]) => name === 'FLUSHALL')
     ? writeBlocks.commandsAroundExemptWrite(step.node)
     : [[], []];
-  const pendingReplies = connection.batch(
+  const pendingReplies = connection.runAllSettled(
     [...prefixCommands, ...commands, ...suffixCommands],
     timeLimits.batchReply,
   );
@@ -57,7 +57,7 @@ export async function sendStepCommands(
     .catch(async (error: unknown) => {
       if (await areSettingsInEffect(connection, commands)) return [];
       const what =
-        error instanceof NoReply
+        error instanceof NoReplyError
           ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
           : text('Commands could not be sent to {0}', step.node.name);
       throw retryableFailure(what, error);
@@ -65,7 +65,11 @@ export async function sendStepCommands(
   const errors = replies.map(errorInReply);
   let obstacle: ConfigSaveObstacle | undefined;
   for (const [i, message] of errors.entries()) {
-    if (message === undefined || step.forgives?.some((beginning) => message.startsWith(beginning))) continue;
+    if (
+      message === undefined ||
+      step.ignoredErrorPrefixes?.some((beginning) => message.startsWith(beginning))
+    )
+      continue;
     monitor.log.warn(`${step.node.name}: ${maskSecrets(message)}`);
     if (isConfigRewriteError(message)) obstacle = 'readOnly';
     else if (!(await areSettingsInEffect(connection, commands.slice(i, i + 1)))) {
@@ -94,7 +98,7 @@ async function loginsFor(
   { id, origin, spec }: TopologySnapshot,
   step: CommandStep,
 ): Promise<InternalLogins> {
-  const chosenLogin = step.password && { password: step.password() };
+  const chosenLogin = step.getPassword && { password: step.getPassword() };
   if (origin !== 'created') return { replication: chosenLogin, sentinel: chosenLogin };
   // A master without a password rejects a replica that sends one.
   const emptyLogin = spec?.auth === 'none' ? { password: '' } : undefined;
@@ -112,7 +116,9 @@ async function areSettingsInEffect(
   const changes = settingChangesOf(commands);
   if (changes.length < commands.length) return false;
   // The caller reports the first error, which says more than this one.
-  const replies = await connection.batch(changes.map(({ name }) => ['CONFIG', 'GET', name])).catch(() => []);
+  const replies = await connection
+    .runAllSettled(changes.map(({ name }) => ['CONFIG', 'GET', name]))
+    .catch(() => []);
   return changes.every(({ name, value }, i) => flatReplyToMap(replies[i])?.get(name) === value);
 }
 
@@ -169,13 +175,13 @@ async function stopWritesBeforeDemotion(
   step: CommandStep,
   checkedTopology: TopologySnapshot,
 ): Promise<void> {
-  const [node, master] = [step.node.id, step.follows].map((id) =>
+  const [node, master] = [step.node.id, step.newMasterId].map((id) =>
     checkedTopology.nodes.find((n) => n.id === id),
   );
-  if (!master || node?.answer.kind !== 'data' || observedRole(node) !== 'master') return;
+  if (!master || node?.pollResult.kind !== 'data' || observedRole(node) !== 'master') return;
   if (!hasAllKeysOf(master, node)) return;
-  const [followReply, reply] = await connection.batch(
-    [FOLLOW_NOBODY_COMMAND, ['INFO']],
+  const [followReply, reply] = await connection.runAllSettled(
+    [REPLICAOF_PORT_ZERO_COMMAND, ['INFO']],
     timeLimits.batchReply,
   );
   if (followReply instanceof ServerError)
@@ -186,12 +192,12 @@ async function stopWritesBeforeDemotion(
   const info = parseInfo(String(reply));
   const replication = parseReplicationFacts(info);
   // It has been a replica for only this one command, so no client has written to it as one.
-  const answer = replication && {
-    ...node.answer,
+  const pollResult = replication && {
+    ...node.pollResult,
     server: parseServerFacts(info),
     replication: { ...replication, readOnly: true },
   };
-  if (answer && hasAllKeysOf(master, { ...node, answer })) return;
+  if (pollResult && hasAllKeysOf(master, { ...node, pollResult })) return;
   await connection.run(PROMOTE_COMMAND, timeLimits.batchReply);
   throw new Failure(
     text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),

@@ -36,8 +36,10 @@ export async function waitUntilDataOverwritten(
     if (nodes.length === 0) return;
     const names = joinNames(nodes);
     const isSynchronizing = nodes.some(
-      ({ answer }) =>
-        answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.syncInProgress,
+      ({ pollResult }) =>
+        pollResult.kind === 'data' &&
+        pollResult.replication.role === 'replica' &&
+        pollResult.replication.syncInProgress,
     );
     if (isSynchronizing) deadline = performance.now() + SYNC_START_TIMEOUT_MS;
     if (performance.now() > deadline)
@@ -47,15 +49,21 @@ export async function waitUntilDataOverwritten(
           names,
         ),
       );
-    operation.step(text('Waiting for the data of {0} to be replaced', names));
+    operation.reportStep(text('Waiting for the data of {0} to be replaced', names));
   }
 }
 
 /** A cluster master that is left with slots of its own, or with none, stays a master. */
-function staysMasterWithoutConflict({ node, by }: PlannedOverwrite, topology: TopologySnapshot): boolean {
+function staysMasterWithoutConflict(
+  { node, sourceNodeId: by }: PlannedOverwrite,
+  topology: TopologySnapshot,
+): boolean {
   const members = sortedClusterMembersIn(topology);
   const [overwritten, source] = [node, by].map((id) => members.find((one) => one.node.id === id));
-  if (overwritten?.node.answer.kind !== 'data' || overwritten.node.answer.replication.role !== 'master')
+  if (
+    overwritten?.node.pollResult.kind !== 'data' ||
+    overwritten.node.pollResult.replication.role !== 'master'
+  )
     return false;
   return source !== undefined && !claimSameSlot(overwritten, source);
 }

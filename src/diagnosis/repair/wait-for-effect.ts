@@ -31,11 +31,11 @@ const EXPLAIN_INTERVAL_MS = 10_000;
 export async function waitForStepCondition(
   context: RepairStepContext,
   { id, name }: NodeRef,
-  { what, describeUnmet, withinMs, repeatsBecause }: StepCondition,
+  { what, describeUnmet, timeoutMs: withinMs, repeatReason: repeatsBecause }: StepCondition,
   repeatStep: () => Promise<void>,
 ): Promise<void> {
   const { monitor, diagnostics } = context;
-  const { signal, step } = context.operation;
+  const { signal, reportStep: step } = context.operation;
   const topologyId = context.topology.id;
   const diagnoseObstacle = async (): Promise<StepObstacle> => {
     await diagnostics.examine(topologyId);
@@ -52,9 +52,10 @@ export async function waitForStepCondition(
     const topology = await refreshExaminedTopology(context, topologyId);
     const unmetReason = describeUnmet(topology);
     if (unmetReason === undefined) return;
-    const silentNode = topology.nodes.find((node) => node.id === id && !observedRole(node));
+    const unresponsiveNode = topology.nodes.find((node) => node.id === id && !observedRole(node));
     const exitReason =
-      silentNode && (await readExitReport(await monitor.connect(), requireContainer(silentNode).id, signal));
+      unresponsiveNode &&
+      (await readExitReport(await monitor.connect(), requireContainer(unresponsiveNode).id, signal));
     if (exitReason)
       throw new Failure(text('{0}: its server exited', name), { why: exitReason, remedies: ['showLog'] });
     if (performance.now() >= deadline) {
@@ -66,7 +67,7 @@ export async function waitForStepCondition(
       });
     }
     if (performance.now() >= explainAt) {
-      step(text('Still waiting: {0}', repeatsBecause ?? (await diagnoseObstacle()).what ?? unmetReason));
+      step(text('Still waiting: {0}', repeatsBecause ?? (await diagnoseObstacle()).cause ?? unmetReason));
       if (repeatsBecause) await repeatStep();
       explainAt = performance.now() + EXPLAIN_INTERVAL_MS;
     }
@@ -83,7 +84,7 @@ const truncateLine = (line: string): string =>
 
 interface StepObstacle {
   /** Undefined if no finding explains it. */
-  readonly what?: Text;
+  readonly cause?: Text;
   readonly evidence: readonly string[];
   readonly next: Text;
 }
@@ -109,10 +110,10 @@ function findObstacle(
   }
   const { what, evidence, remedy } = cause;
   return {
-    what,
+    cause: what,
     evidence: evidence
       .slice(0, MAX_EVIDENCE_LINES)
-      .map(({ node, words }) => truncateLine(`${node}: ${words}`)),
+      .map(({ node, content: words }) => truncateLine(`${node}: ${words}`)),
     next: text(
       '{0}. {1}',
       what,

@@ -7,9 +7,9 @@ import { text } from '../../core/model/text';
 interface ConfigDifference {
   readonly directive: string;
   /** Whether `startupValue` comes from the file; otherwise it is the server's default. */
-  readonly inFile: boolean;
-  readonly expected: string;
-  readonly running: string;
+  readonly isSetInFile: boolean;
+  readonly startupValue: string;
+  readonly runningValue: string;
 }
 
 /** The effective lines of a configuration file: no comments, secrets masked. */
@@ -52,9 +52,9 @@ export function findRuntimeConfigChanges(
     const formatValue = (rawValue: string): string => maskDirectiveValue(directive, rawValue) || '""';
     return {
       directive,
-      inFile: fileValues.has(directive),
-      expected: formatValue(value),
-      running: formatValue(runningValue),
+      isSetInFile: fileValues.has(directive),
+      startupValue: formatValue(value),
+      runningValue: formatValue(runningValue),
     };
   });
 }
@@ -110,8 +110,8 @@ export function configReportSection(
       head: [text('Directive'), text('Before'), text('Now')],
       rows: changes.map((change) => [
         change.directive,
-        change.inFile ? change.expected : text('{0} (default)', change.expected),
-        change.running,
+        change.isSetInFile ? change.startupValue : text('{0} (default)', change.startupValue),
+        change.runningValue,
       ]),
     });
   return { title, parts };

@@ -30,18 +30,18 @@ import {
   findFailingClientLocation,
 } from '../client-access/client-access';
 import type { Diagnosis } from '../findings/diagnose';
-import { describeCheckGaps } from '../findings/inputs';
+import { describeUncheckedInputs } from '../findings/inputs';
 import { failoverConditionSections } from './verify-report';
 
 /** When and with what a diagnosis was made. */
 interface DiagnosisReportContext
-  extends Partial<Pick<Diagnosis, 'uncheckedInputs' | 'conditions' | 'access'>> {
+  extends Partial<Pick<Diagnosis, 'uncheckedInputs' | 'failoverConditions' | 'clientAccess'>> {
   /** ms since 1970. */
   readonly now: number;
   readonly engine: string;
   readonly extensionVersion: string;
   /** Where the user's client is, if they have said so. */
-  readonly client?: ClientOrigin | undefined;
+  readonly clientOrigin?: ClientOrigin | undefined;
 }
 
 /**
@@ -58,10 +58,10 @@ export function renderDiagnosisMarkdown(
   const findingsParts = groupWithSymptoms(findings, snapshot.nodes)
     .flatMap(({ causes, symptoms }) => [causes, ...symptoms])
     .flatMap((similarFindings) => findingParts(similarFindings, snapshot));
-  const notCheckedText = describeCheckGaps(context.uncheckedInputs ?? []);
+  const notCheckedText = describeUncheckedInputs(context.uncheckedInputs ?? []);
   const { sentence } = topologyHealthWithFindings(snapshot, findings);
-  const failingLocation = findFailingClientLocation(context.access, context.client);
-  const noFindingsText = snapshot.manual?.hiddenFindings?.what ?? text('Nothing found.');
+  const failingLocation = findFailingClientLocation(context.clientAccess, context.clientOrigin);
+  const noFindingsText = snapshot.manualMode?.findingsObstacle?.what ?? text('Nothing found.');
   const document: ReportDocument = {
     heading: snapshot.name,
     introduction: [
@@ -74,8 +74,8 @@ export function renderDiagnosisMarkdown(
         title: text('Findings'),
         parts: findingsParts.length > 0 ? findingsParts : [noteReportPart(noFindingsText)],
       },
-      ...(context.access ? accessSections(context.access, context.client) : []),
-      ...failoverConditionSections(context.conditions),
+      ...(context.clientAccess ? accessSections(context.clientAccess, context.clientOrigin) : []),
+      ...failoverConditionSections(context.failoverConditions),
       { title: text('Nodes'), parts: [nodeTable(snapshot)] },
       ...sentinelSections(snapshot),
       ...clusterSections(snapshot),
@@ -93,7 +93,7 @@ function findingParts(
   { nodes }: TopologySnapshot,
 ): ReportPart[] {
   const [{ severity, why, rule, causedBy }] = similarFindings;
-  const remedies = similarFindings.map(({ remedy, commands }): ReportPart[] => [
+  const remedies = similarFindings.map(({ remedy, shellCommands: commands }): ReportPart[] => [
     noteReportPart(
       text('{0} {1}', '→', remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, nodes)),
     ),
@@ -112,7 +112,7 @@ function findingParts(
     nameValueReportPart(
       ...similarFindings
         .flatMap(({ evidence }) => evidence)
-        .map(({ node, words }) => [verbatimText(node), words] as const),
+        .map(({ node, content: words }) => [verbatimText(node), words] as const),
     ),
     ...groupBy(remedies, (parts) => JSON.stringify(parts)).flatMap(([parts]) => parts),
   ];
@@ -124,9 +124,9 @@ function accessSections(access: ClientAccess, clientLocation: ClientOrigin | und
     parts: CLIENT_ORIGINS.map((location) => noteReportPart(describeClientAccess(access, location))),
   };
   const locationToFix = clientLocation ?? findFailingClientLocation(access);
-  const fix = locationToFix && access[locationToFix].cure;
+  const fix = locationToFix && access[locationToFix].suggestedFix;
   if (!fix) return [accessSection];
-  const parts = accessFixSections(fix).flatMap(({ what, lines }): ReportPart[] =>
+  const parts = accessFixSections(fix).flatMap(({ instruction: what, lines }): ReportPart[] =>
     lines.length > 0 ? [noteReportPart(what), { kind: 'lines', lines }] : [noteReportPart(what)],
   );
   return [accessSection, { title: ACCESS_FIX_HEADINGS[locationToFix], parts }];
@@ -156,8 +156,8 @@ const replySection = (command: string, lines: readonly string[]): ReportSection 
   parts: [{ kind: 'lines', lines }],
 });
 
-function describeServer({ answer }: NodeSnapshot): string {
-  return 'server' in answer ? `${answer.server.product} ${answer.server.version}` : '–';
+function describeServer({ pollResult }: NodeSnapshot): string {
+  return 'server' in pollResult ? `${pollResult.server.product} ${pollResult.server.version}` : '–';
 }
 
 function sentinelSections({ nodes }: TopologySnapshot): ReportSection[] {
@@ -166,7 +166,7 @@ function sentinelSections({ nodes }: TopologySnapshot): ReportSection[] {
       [
         `${node.name}: ${view.masterName} ${view.masterIp}:${view.masterPort} ${view.flags.join(',')}`,
         `quorum ${view.quorum}, epoch ${view.configEpoch}, replicas ${view.replicas.length}`,
-        `sentinels ${view.otherSentinels.length + 1}; ${view.quorumVerdict}`,
+        `sentinels ${view.otherSentinels.length + 1}; ${view.ckquorumReply}`,
       ].join('; '),
     ),
   );
@@ -176,8 +176,8 @@ function sentinelSections({ nodes }: TopologySnapshot): ReportSection[] {
 /** CLUSTER NODES as each node reports it. Nodes with the same view share a block. */
 function clusterSections({ nodes }: TopologySnapshot): ReportSection[] {
   const nodesByReply = new Map<string, string[]>();
-  for (const { name, answer } of nodes) {
-    const view = answer.kind === 'data' ? answer.cluster : undefined;
+  for (const { name, pollResult } of nodes) {
+    const view = pollResult.kind === 'data' ? pollResult.cluster : undefined;
     if (!view) continue;
     const openSlotMarkers = view.open.map(
       (o) => `[${o.slot}-${o.kind === 'migrating' ? '>' : '<'}-${o.peerId}]`,
@@ -209,11 +209,11 @@ function peerLine(peer: ClusterPeer, openSlotMarkers: readonly string[]): string
 /** Returns a diagnosis as Markdown without secrets, with everything that somebody needs in order to help. */
 export function buildDiagnosisReport(
   { monitor, version }: Application,
-  { topology, findings, uncheckedInputs, conditions, access }: Diagnosis,
+  { topology, findings, uncheckedInputs, failoverConditions: conditions, clientAccess: access }: Diagnosis,
   translate?: Translate,
   client?: ClientOrigin,
 ): string {
-  const { engine } = monitor.store;
+  const { engineStatus: engine } = monitor.store;
   const namespace = topology.nodes.find(({ pod }) => pod)?.pod?.namespace;
   const engineDescription = !sourceHasAbility(topology, 'containers')
     ? namespace
@@ -227,9 +227,9 @@ export function buildDiagnosisReport(
     engine: engineDescription,
     extensionVersion: version,
     uncheckedInputs,
-    conditions,
-    access,
-    client,
+    failoverConditions: conditions,
+    clientAccess: access,
+    clientOrigin: client,
   };
   return renderDiagnosisMarkdown(topology, findings, context, translate);
 }

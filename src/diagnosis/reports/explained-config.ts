@@ -16,8 +16,8 @@ export function explainedConfigSection(
   { origin }: TopologySnapshot,
   nodes: readonly NodeWithDetails[],
 ): ReportSection {
-  const dataNodes = nodes.filter(({ node }) => node.intended !== 'sentinel');
-  const sentinels = nodes.filter(({ node }) => node.intended === 'sentinel');
+  const dataNodes = nodes.filter(({ node }) => node.intendedRole !== 'sentinel');
+  const sentinels = nodes.filter(({ node }) => node.intendedRole === 'sentinel');
   return {
     title: text('Configuration'),
     parts: [
@@ -38,7 +38,9 @@ function nodeGroupParts(
   isCreatedByUs: boolean,
 ): ReportPart[] {
   const sharedConfigLines = findSharedLines(
-    nodes.flatMap(({ file }) => (file?.content === undefined ? [] : [maskedConfigLines(file.content)])),
+    nodes.flatMap(({ configFile: file }) =>
+      file?.content === undefined ? [] : [maskedConfigLines(file.content)],
+    ),
   );
   return [
     ...(sharedConfigLines.length > 0
@@ -81,7 +83,10 @@ function commandLineParts({ container }: NodeWithDetails): ReportPart[] {
   return [noteReportPart(text('Started with:')), { kind: 'lines', lines: [maskCommand([Path, ...Args])] }];
 }
 
-function fileParts({ file }: NodeWithDetails, sharedConfigLines: readonly string[]): ReportPart[] {
+function fileParts(
+  { configFile: file }: NodeWithDetails,
+  sharedConfigLines: readonly string[],
+): ReportPart[] {
   if (!file) return [noteReportPart(text('The server was started without a configuration file.'))];
   if (file.content === undefined) return [noteReportPart(text('{0} could not be read.', file.path))];
   const sharedDirectives = new Set(sharedConfigLines.map(settingNameOf));
@@ -92,13 +97,13 @@ function fileParts({ file }: NodeWithDetails, sharedConfigLines: readonly string
   return [noteReportPart(text('Set by {0}:', file.path)), explanationGrid(unsharedLines)];
 }
 
-function unsavedSettingParts({ file, server }: NodeWithDetails): ReportPart[] {
+function unsavedSettingParts({ configFile: file, server }: NodeWithDetails): ReportPart[] {
   const runningConfig =
     server.kind === 'known' && server.value.kind === 'data' ? server.value.config : undefined;
   const content = file ? file.content : '';
   if (!runningConfig || content === undefined) return [];
   const lines = findRuntimeConfigChanges(content, runningConfig).map(
-    (change) => `${change.directive} ${change.running}`,
+    (change) => `${change.directive} ${change.runningValue}`,
   );
   // A cluster node keeps its master in nodes.conf.
   const masterAddress =

@@ -42,7 +42,7 @@ import {
 export function nodeReportDocument(
   node: NodeSnapshot,
   topology: TopologySnapshot,
-  { at, container, server, file }: NodeReportDetails,
+  { readAt: at, container, server, configFile: file }: NodeReportDetails,
 ): ReportDocument {
   const nameOf: NodeNameLookup = (ip, port) => findNodeAt(topology, ip, port)?.name;
   const runningConfig =
@@ -105,11 +105,11 @@ export type QueriedServerDetails = DataNodeDetails | SentinelDetails;
 /** Everything that was read about a node at one time. */
 export interface NodeReportDetails {
   /** ms since 1970. */
-  readonly at: number;
+  readonly readAt: number;
   readonly container: ReadResult<InspectedContainer>;
   readonly server: ReadResult<QueriedServerDetails>;
   /** The configuration file; undefined if the node has none. */
-  readonly file: NodeConfigFile | undefined;
+  readonly configFile: NodeConfigFile | undefined;
 }
 
 /**
@@ -124,13 +124,23 @@ export async function readNodeDetails(
   if (!engine) {
     const why = text('{0} has no container on this engine', node.name);
     const container = { kind: 'unknown', why } as const;
-    return { at: monitor.now(), container, server: await queryServer(monitor, node), file: undefined };
+    return {
+      readAt: monitor.now(),
+      container,
+      server: await queryServer(monitor, node),
+      configFile: undefined,
+    };
   }
   const [container, server] = await Promise.all([
     toReadResult(inspectContainer(engine, requireContainer(node).id)),
     queryServer(monitor, node),
   ]);
-  return { at: monitor.now(), container, server, file: await readConfigFile(monitor, engine, node, server) };
+  return {
+    readAt: monitor.now(),
+    container,
+    server,
+    configFile: await readConfigFile(monitor, engine, node, server),
+  };
 }
 
 async function queryServer(
@@ -144,7 +154,7 @@ async function queryServer(
   const query = monitor
     .connectionTo(node.id)
     .then((connection) =>
-      node.intended === 'sentinel' ? querySentinel(connection) : queryDataNode(connection),
+      node.intendedRole === 'sentinel' ? querySentinel(connection) : queryDataNode(connection),
     );
   return toReadResult(query);
 }
@@ -156,7 +166,7 @@ async function readConfigFile(
   node: NodeSnapshot,
   server: ReadResult<QueriedServerDetails>,
 ): Promise<NodeConfigFile | undefined> {
-  const defaultPath = `${DATA_DIR}/${node.intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf'}`;
+  const defaultPath = `${DATA_DIR}/${node.intendedRole === 'sentinel' ? 'sentinel.conf' : 'redis.conf'}`;
   const path = server.kind === 'known' ? (server.value.info.get('config_file') ?? '') : defaultPath;
   if (path === '') return undefined;
   try {
@@ -182,7 +192,7 @@ async function toReadResult<T>(query: Promise<T>): Promise<ReadResult<T>> {
 
 /** @throws NoRoute, NoReply, ServerError */
 async function queryDataNode(connection: NodeConnection): Promise<QueriedServerDetails> {
-  const [info, config, nodes, clusterInfo] = await connection.batch([
+  const [info, config, nodes, clusterInfo] = await connection.runAllSettled([
     ['INFO', 'everything'],
     ['CONFIG', 'GET', '*'],
     ['CLUSTER', 'NODES'],
@@ -198,7 +208,7 @@ async function queryDataNode(connection: NodeConnection): Promise<QueriedServerD
 
 /** @throws NoRoute, NoReply, ServerError */
 async function querySentinel(connection: NodeConnection): Promise<QueriedServerDetails> {
-  const [info, myId, masters] = await connection.batch([
+  const [info, myId, masters] = await connection.runAllSettled([
     ['INFO'],
     ['SENTINEL', 'MYID'],
     ['SENTINEL', 'MASTERS'],
@@ -221,7 +231,7 @@ async function querySentinelView(
 ): Promise<SentinelView> {
   const name = master.get('name') ?? '';
   const commands = ['REPLICAS', 'SENTINELS', 'CKQUORUM'].map((subcommand) => ['SENTINEL', subcommand, name]);
-  const [replicas, sentinels, verdict] = await connection.batch(commands);
+  const [replicas, sentinels, verdict] = await connection.runAllSettled(commands);
   // NOQUORUM arrives as an error, but it is the verdict.
   const quorumVerdict = verdict instanceof ServerError ? verdict.message : String(verdict ?? '');
   return parseSentinelView(master, replicas, sentinels, quorumVerdict);

@@ -46,19 +46,32 @@ export async function verifyAndReportTopology(
   allowsWrites: boolean,
   operation: OperationContext,
 ): Promise<{ readonly document: ReportDocument; readonly passed: boolean }> {
-  const { checks, conditions } = await verifyAndDiagnose(app, topology, allowsWrites, operation);
+  const { checks, failoverConditions: conditions } = await verifyAndDiagnose(
+    app,
+    topology,
+    allowsWrites,
+    operation,
+  );
   const setup = await readTopologySetup(app, topology.id, operation);
   // This also fetches what other windows and commands have recorded.
   await app.activity.findLosses(topology.id);
   await app.activity.whenIdle();
-  const activity = app.activity.latest(topology.id, MAX_ACTIVITY_ENTRIES);
-  const sentinels = setup.topology.nodes.filter((node) => node.intended === 'sentinel' && hasContainer(node));
+  const activity = app.activity.latestEntries(topology.id, MAX_ACTIVITY_ENTRIES);
+  const sentinels = setup.topology.nodes.filter(
+    (node) => node.intendedRole === 'sentinel' && hasContainer(node),
+  );
   const sentinelLogs = await Promise.all(
     sentinels.map((node) => readSentinelEvents(app, node, operation.signal)),
   );
   throwIfCancelled(operation.signal);
   return {
-    document: topologyReportDocument(setup, { checks, conditions, allowsWrites, activity, sentinelLogs }),
+    document: topologyReportDocument(setup, {
+      checks,
+      failoverConditions: conditions,
+      wereWritesAllowed: allowsWrites,
+      activity,
+      sentinelLogs,
+    }),
     passed: checks.every(({ outcome }) => outcome === 'passed'),
   };
 }
@@ -75,14 +88,14 @@ async function readTopologySetup(
   const topology = isPartial
     ? { ...snapshot, spec: await specToExport({ monitor: app.monitor, topology: snapshot, operation }) }
     : snapshot;
-  operation.step(text('Reading the configuration of {0}', topology.name));
+  operation.reportStep(text('Reading the configuration of {0}', topology.name));
   const nodes = await pLimit(MAX_CONCURRENT_READS).map(topology.nodes.filter(hasContainer), async (node) => {
     throwIfCancelled(operation.signal);
     return { node, ...(await readNodeDetails(app.monitor, node)) };
   });
   const wiring = await readConnectionSteps(app, topology, nodes, operation.signal);
   throwIfCancelled(operation.signal);
-  return { at: app.monitor.now(), topology, nodes, wiring };
+  return { readAt: app.monitor.now(), topology, nodes, manualSetupGuide: wiring };
 }
 
 async function readConnectionSteps(
@@ -111,7 +124,7 @@ function readSavedSentinelSettings(
   plannedSettings: ExportedSentinelSettings,
 ): ExportedSentinelSettings {
   const { masterName } = plannedSettings;
-  for (const { file } of nodes) {
+  for (const { configFile: file } of nodes) {
     const lines = parseDirectives(file?.content ?? '');
     const masterLines = lines.filter(([first, , name]) => first === 'sentinel' && name === masterName);
     const values = new Map(masterLines.map((args) => [args[1], Number(args.at(-1))]));
@@ -146,6 +159,6 @@ async function readSentinelEvents(
     return { node: node.name, events: events.slice(-MAX_EVENTS) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { node: node.name, unread: describeWithCause(error) };
+    return { node: node.name, whyUnreadable: describeWithCause(error) };
   }
 }

@@ -106,7 +106,7 @@ function masterParts(facts: MasterFacts, nameOf: NodeNameLookup): ReportPart[] {
       [text('Role'), text('master')],
       [text('Offset'), String(facts.offset)],
       [text('Replication id'), facts.replicationId],
-      [text('Backlog'), `${formatBytes(facts.backlogHeld)} / ${formatBytes(facts.backlogSize)}`],
+      [text('Backlog'), `${formatBytes(facts.backlogUsedBytes)} / ${formatBytes(facts.backlogSize)}`],
     ),
     facts.replicas.length === 0
       ? noteReportPart(text('No replica is connected.'))
@@ -130,7 +130,7 @@ function replicaParts(facts: ReplicaFacts, nameOf: NodeNameLookup): ReportPart[]
     nameValueReportPart(
       [text('Role'), text('replica')],
       [text('Master'), describeAddress(facts.masterHost, facts.masterPort, nameOf)],
-      [text('Link'), facts.link],
+      [text('Link'), facts.linkStatus],
       [
         text('Link down for'),
         linkDownSeconds === undefined || linkDownSeconds < 0 ? undefined : text('{0} s', linkDownSeconds),
@@ -241,7 +241,7 @@ function monitoredMasterSection(view: SentinelView, nameOf: NodeNameLookup): Rep
         [text('Master'), describeAddress(view.masterIp, view.masterPort, nameOf)],
         [text('Flags'), view.flags.join(',')],
         [text('Quorum'), String(view.quorum)],
-        [text('Quorum check'), view.quorumVerdict],
+        [text('Quorum check'), view.ckquorumReply],
         [text('Down after'), `${view.downAfterMs} ms`],
         [text('Config epoch'), String(view.configEpoch)],
         [text('Failover'), view.failoverState ?? text('none')],
@@ -252,7 +252,7 @@ function monitoredMasterSection(view: SentinelView, nameOf: NodeNameLookup): Rep
         rows: view.replicas.map((replica) => [
           describeAddress(replica.ip, replica.port, nameOf),
           replica.flags.join(','),
-          replica.linkOk ? 'ok' : 'err',
+          replica.isMasterLinkUp ? 'ok' : 'err',
           String(replica.offset),
         ]),
       },

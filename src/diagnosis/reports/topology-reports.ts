@@ -21,7 +21,7 @@ import { withMissingNodes } from '../../topologies/export/current-spec';
 import type { ManualSetupGuide } from '../../topologies/export/wiring';
 import { explainedConfigSection, type NodeWithDetails } from './explained-config';
 import {
-  checkEvidencePart,
+  checkEvidenceReportPart,
   describeChecksVerdict,
   failoverConditionSections,
   readinessCheckTitle,
@@ -30,30 +30,35 @@ import {
 /** How a topology is set up at one time. */
 export interface TopologySetup {
   /** ms since 1970. */
-  readonly at: number;
+  readonly readAt: number;
   readonly topology: TopologySnapshot;
   readonly nodes: readonly NodeWithDetails[];
   /** Undefined for a topology that was created elsewhere. */
-  readonly wiring: ManualSetupGuide | undefined;
+  readonly manualSetupGuide: ManualSetupGuide | undefined;
 }
 
 /** The observations that show whether a topology works. */
 export interface VerificationObservations {
   readonly checks: readonly ReadinessCheck[];
-  readonly conditions?: readonly FailoverCondition[];
+  readonly failoverConditions?: readonly FailoverCondition[];
   /** Whether the checks were allowed to write. */
-  readonly allowsWrites: boolean;
+  readonly wereWritesAllowed: boolean;
   readonly activity: readonly ActivityEntry[];
   readonly sentinelLogs: readonly SentinelLogEvents[];
 }
 
 export type SentinelLogEvents = { readonly node: string } & (
   | { readonly events: readonly string[] }
-  | { readonly unread: Text }
+  | { readonly whyUnreadable: Text }
 );
 
 /** How This Was Built: the nodes, the commands that connect them, and their configuration. */
-export function topologySetupDocument({ at, topology, nodes, wiring }: TopologySetup): ReportDocument {
+export function topologySetupDocument({
+  readAt: at,
+  topology,
+  nodes,
+  manualSetupGuide: wiring,
+}: TopologySetup): ReportDocument {
   const completeTopology = withMissingNodes(topology);
   const images = new Set(
     completeTopology.nodes.flatMap(({ container }) => container?.image || topology.spec?.image || []),
@@ -80,7 +85,13 @@ export function topologySetupDocument({ at, topology, nodes, wiring }: TopologyS
 /** The document of `topologySetupDocument`, followed by the verification and the failovers. */
 export function topologyReportDocument(
   setup: TopologySetup,
-  { checks, conditions, allowsWrites, activity, sentinelLogs }: VerificationObservations,
+  {
+    checks,
+    failoverConditions: conditions,
+    wereWritesAllowed: allowsWrites,
+    activity,
+    sentinelLogs,
+  }: VerificationObservations,
 ): ReportDocument {
   const { heading, introduction, sections } = topologySetupDocument(setup);
   const losses = activity.filter(({ loss }) => loss === 'new');
@@ -115,7 +126,8 @@ function nodesSection(topology: TopologySnapshot): ReportSection {
     const { name = '', id, machine } = node.container ?? {};
     const containerCells =
       id === undefined ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
-    const published = findPublishedAddress(topology.engine, node.container)?.address ?? text('not published');
+    const published =
+      findPublishedAddress(topology.engineId, node.container)?.address ?? text('not published');
     return [node.name, describeNode(node, topology), nodeAddressOf(node) ?? '', published, ...containerCells];
   });
   const head = [
@@ -150,7 +162,7 @@ function connectionStepsSection({ usesCurrentRoles, steps }: ManualSetupGuide): 
       ...steps.flatMap(({ title, why, commands, doneWhen }, i): ReportPart[] => [
         { kind: 'heading', title: text('{0}. {1}', i + 1, title) },
         ...why.map(noteReportPart),
-        ...commands.flatMap(({ on, lines }): ReportPart[] => [
+        ...commands.flatMap(({ nodeNames: on, lines }): ReportPart[] => [
           noteReportPart(text('On {0}:', nameList(on))),
           { kind: 'commands', lines },
         ]),
@@ -162,7 +174,7 @@ function connectionStepsSection({ usesCurrentRoles, steps }: ManualSetupGuide): 
 
 const checkParts = (check: ReadinessCheck): ReportPart[] => [
   { kind: 'heading', title: readinessCheckTitle(check) },
-  checkEvidencePart(check),
+  checkEvidenceReportPart(check),
   ...quotedReplyParts(check),
 ];
 
@@ -205,7 +217,7 @@ function failoverSection(activity: readonly ActivityEntry[]): ReportSection {
 
 function sentinelLogParts(log: SentinelLogEvents): ReportPart[] {
   const heading: ReportPart = { kind: 'heading', title: text('{0}', log.node) };
-  if ('unread' in log) return [heading, noteReportPart(log.unread)];
+  if ('whyUnreadable' in log) return [heading, noteReportPart(log.whyUnreadable)];
   return [
     heading,
     log.events.length > 0 ? { kind: 'lines', lines: log.events } : noteReportPart(text('none')),

@@ -7,7 +7,7 @@ import {
 import type { ReadinessCheck } from '../../core/model/checks';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import { type Text, text } from '../../core/model/text';
-import { describeConditionOutcome, describeFailoverOutlook } from '../findings/outlook/failover-outlook';
+import { describeConditionOutcome, describeFailoverReadiness } from '../findings/outlook/failover-outlook';
 
 /** Reports a topology's verification: every check with its evidence, as the servers worded it. */
 export function verificationDocument(
@@ -25,7 +25,10 @@ export function verificationDocument(
     ],
     sections: [
       ...checks.map(
-        (check): ReportSection => ({ title: readinessCheckTitle(check), parts: [checkEvidencePart(check)] }),
+        (check): ReportSection => ({
+          title: readinessCheckTitle(check),
+          parts: [checkEvidenceReportPart(check)],
+        }),
       ),
       ...failoverConditionSections(conditions),
     ],
@@ -41,7 +44,7 @@ export function describeChecksVerdict(checks: readonly ReadinessCheck[], allowsW
   return [verdict, ...(allowsWrites ? [] : [text('Writes were not checked.')])];
 }
 
-export const checkEvidencePart = ({ evidence }: ReadinessCheck): ReportPart => ({
+export const checkEvidenceReportPart = ({ evidence }: ReadinessCheck): ReportPart => ({
   kind: 'lines',
   lines: evidence,
 });
@@ -54,11 +57,11 @@ export function failoverConditionSections(conditions: readonly FailoverCondition
   if (conditions.length === 0) return [];
   const rows = conditions.map((condition) => {
     const outcome = describeConditionOutcome(condition);
-    return [condition.what, condition.reason ? text('{0}: {1}', outcome, condition.reason) : outcome];
+    return [condition.description, condition.reason ? text('{0}: {1}', outcome, condition.reason) : outcome];
   });
   return [
     {
-      title: describeFailoverOutlook(conditions),
+      title: describeFailoverReadiness(conditions),
       parts: [{ kind: 'grid', head: [text('Condition'), text('Result')], rows }],
     },
   ];

@@ -11,8 +11,8 @@ import { TopologyViewers } from '../../core/monitor/viewers';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import type { EngineSessions } from '../../core/sessions/engine-sessions';
-import type { AddressEntryWithLogins, AddressSurveyOptions } from '../addresses/address-entry';
-import type { AddressSurvey } from '../addresses/address-survey';
+import type { AddressEntryWithLogins, AddressPollerOptions } from '../addresses/address-entry';
+import type { AddressTopologyPoller } from '../addresses/address-survey';
 import type { WatchedNamespaceEntry } from '../kubernetes/kubectl';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 
@@ -20,9 +20,9 @@ import type { PodSurvey } from '../kubernetes/pod-survey';
  * A set of servers that are only read: those found from an address, or the pods of a namespace. The id of each of its
  * topologies is the survey's id, or begins with that id and an @. A survey's id contains neither an @ nor a slash.
  */
-type ServerSurvey = AddressSurvey | PodSurvey;
+type ServerSurvey = AddressTopologyPoller | PodSurvey;
 
-export interface SavedAddressAccess extends AddressEntryWithLogins {
+export interface SavedAddressEntry extends AddressEntryWithLogins {
   /** Why the logins could not be read. The servers are then watched without them. */
   readonly loginReadError?: string;
 }
@@ -32,7 +32,7 @@ interface AddressMonitorOptions {
   /** Time between two rounds of polling, ms; default 1000. */
   readonly intervalMs?: () => number;
   /** Loads the addresses that were watched when the last window closed. */
-  readonly loadSavedAddresses?: () => Promise<readonly SavedAddressAccess[]>;
+  readonly loadSavedAddresses?: () => Promise<readonly SavedAddressEntry[]>;
   readonly loadSavedNamespaces?: () => readonly WatchedNamespaceEntry[];
 }
 
@@ -65,9 +65,9 @@ export class AddressMonitor implements TopologySource {
   }
 
   /** Creates a survey that has not queried any server yet. Pass it to {@link watch}, or dispose of it. */
-  async createAddressSurvey(access: AddressEntryWithLogins): Promise<AddressSurvey> {
-    const { AddressSurvey } = await import('../evidence/diagnosis-rules');
-    return new AddressSurvey(access, this.#surveyOptions());
+  async createAddressSurvey(access: AddressEntryWithLogins): Promise<AddressTopologyPoller> {
+    const { AddressTopologyPoller } = await import('../evidence/diagnosis-rules');
+    return new AddressTopologyPoller(access, this.#surveyOptions());
   }
 
   /** Like {@link createAddressSurvey}, for the pods of a namespace. @throws Failure if its selector is not valid */
@@ -104,7 +104,7 @@ export class AddressMonitor implements TopologySource {
   }
 
   /** Shows the saved addresses, unless that has been done. */
-  relist(): Promise<void> {
+  relistTopologies(): Promise<void> {
     this.#loading ??= this.#load().finally(() => {
       // The next call retries whatever could not be read.
       if (!this.#hasLoaded || this.#loginReadError !== undefined) this.#loading = undefined;
@@ -114,18 +114,21 @@ export class AddressMonitor implements TopologySource {
 
   /** Starts again at the seeds, which forgets servers that have left. @throws Failure if saved logins cannot be read */
   async refresh(): Promise<void> {
-    await this.relist();
+    await this.relistTopologies();
     await Promise.all(
       this.surveys.map(async (previous) => {
         if ('entry' in previous) return previous.refresh();
-        const { entry, logins } = previous.access;
-        const known = previous.routes.filter(({ lastAnswer }) => lastAnswer).map(({ name }) => name);
+        const { entry, logins } = previous.entryWithLogins;
+        const known = previous.polledAddresses.filter(({ lastReply }) => lastReply).map(({ name }) => name);
         const survey = await this.createAddressSurvey({
           logins,
           entry: known.length > 0 ? { ...entry, known } : entry,
         });
         await survey.poll();
-        if (this.#surveys.get(previous.id) === previous && survey.routes.some(({ lastAnswer }) => lastAnswer))
+        if (
+          this.#surveys.get(previous.id) === previous &&
+          survey.polledAddresses.some(({ lastReply }) => lastReply)
+        )
           this.watch(survey);
         else survey.dispose();
       }),
@@ -148,7 +151,9 @@ export class AddressMonitor implements TopologySource {
     this.#viewersChanged.emit();
     this.#pollViewedSurveys();
     if (topologyId !== undefined)
-      this.relist().catch((error: unknown) => this.log.error(`saved addresses: ${errorMessage(error)}`));
+      this.relistTopologies().catch((error: unknown) =>
+        this.log.error(`saved addresses: ${errorMessage(error)}`),
+      );
   }
 
   isViewed(topologyId: string): boolean {
@@ -157,7 +162,7 @@ export class AddressMonitor implements TopologySource {
 
   targetTo(nodeId: string): ServerTarget | undefined {
     const route = this.#findRoute(nodeId);
-    if (!(route && 'isShared' in route && route.isShared)) return route?.target;
+    if (!(route && 'leadsToSeveralServers' in route && route.leadsToSeveralServers)) return route?.target;
     // A command that is sent to a shared address could reach any of its servers.
     const clientOptions =
       route.target.redisCliOptions?.with(1, 'HOST-OF-THIS-SERVER').with(3, 'PORT-OF-THIS-SERVER') ?? [];
@@ -201,8 +206,8 @@ export class AddressMonitor implements TopologySource {
       const watchedSurvey = this.#surveys.get(survey.id);
       // A later attempt only supplies missing logins: the user may have added or removed servers meanwhile.
       if (
-        watchedSurvey && 'access' in watchedSurvey
-          ? watchedSurvey.access.logins.length === 0 && logins.length > 0
+        watchedSurvey && 'entryWithLogins' in watchedSurvey
+          ? watchedSurvey.entryWithLogins.logins.length === 0 && logins.length > 0
           : !this.#hasLoaded
       )
         this.watch(survey);
@@ -217,16 +222,16 @@ export class AddressMonitor implements TopologySource {
     this.#publishToStore();
   }
 
-  #surveyOptions(): AddressSurveyOptions {
-    const onAnswer = (): void => {
+  #surveyOptions(): AddressPollerOptions {
+    const onPollResult = (): void => {
       this.#publishTimer ??= setTimeout(() => this.#publishToStore(), PUBLISH_DELAY_MS);
     };
-    return { log: this.log, now: this.now, onAnswer };
+    return { log: this.log, now: this.now, onPollResult };
   }
 
-  #findRoute(nodeId: string): ServerSurvey['routes'][number] | undefined {
+  #findRoute(nodeId: string): ServerSurvey['polledAddresses'][number] | undefined {
     const listedNode = this.store.findNode(nodeId);
-    return listedNode && this.surveyOf(nodeId)?.routeTo(listedNode.node.name);
+    return listedNode && this.surveyOf(nodeId)?.polledAddressOf(listedNode.node.name);
   }
 
   #pollViewedSurveys(): void {
@@ -234,7 +239,7 @@ export class AddressMonitor implements TopologySource {
     const viewedSurveys = this.surveys.filter(({ id }) => this.#viewers.isViewingAnyWithBaseId(id));
     if (viewedSurveys.length === 0) return;
     for (const survey of viewedSurveys) void survey.poll();
-    const serverCount = viewedSurveys.reduce((sum, { routes }) => sum + routes.length, 0);
+    const serverCount = viewedSurveys.reduce((sum, { polledAddresses: routes }) => sum + routes.length, 0);
     this.#pollTimer = setTimeout(
       () => this.#pollViewedSurveys(),
       pollIntervalMs(this.#options.intervalMs?.() ?? 1000, serverCount),
@@ -251,7 +256,7 @@ export class AddressMonitor implements TopologySource {
       .map(({ id, listError, podCount }) => `${id} ${listError?.message} ${podCount && 1}`)
       .join();
     if (
-      store.listed &&
+      store.hasBeenListed &&
       previousStates === this.#namespaceStatesKey &&
       structureKeyOf(topologies) === structureKeyOf(store.topologies)
     )
@@ -266,8 +271,15 @@ export class AddressMonitor implements TopologySource {
 const structureKeyOf = (topologies: readonly TopologySnapshot[]): string =>
   topologies
     .map(
-      ({ shape, maybeSentinels, sharedAddresses, silentAddresses, doubt, nodes }) =>
-        `${shape} ${maybeSentinels} ${sharedAddresses} ${silentAddresses} ${doubt?.about} ${nodes.map(({ id }) => id)}`,
+      ({
+        shape,
+        mayHaveSentinels: maybeSentinels,
+        multiServerAddresses: sharedAddresses,
+        unresponsiveAddresses,
+        groupingUncertainty: doubt,
+        nodes,
+      }) =>
+        `${shape} ${maybeSentinels} ${sharedAddresses} ${unresponsiveAddresses} ${doubt?.kind} ${nodes.map(({ id }) => id)}`,
     )
     .sort()
     .join();

@@ -7,20 +7,20 @@ import type { TopologySource } from '../../core/monitor/monitor-interfaces';
 const RECHECK_INTERVAL_MS = 30_000;
 
 /** A key that changes with everything that decides where clients are sent. */
-const routingKeyOf = ({ nodes, manual }: TopologySnapshot): string =>
+const routingKeyOf = ({ nodes, manualMode: manual }: TopologySnapshot): string =>
   JSON.stringify([
     manual?.progressKey,
-    nodes.map(({ answer, container, evidence }) => [
+    nodes.map(({ pollResult, container, evidence }) => [
       container?.publishedPort,
       evidence?.settings,
-      'server' in answer ? answer.server.runId : answer.kind,
-      answer.kind === 'data' && [
-        answer.replication.role,
-        answer.cluster?.state,
-        answer.cluster?.peers.filter(({ flags }) => flags.includes('myself')),
+      'server' in pollResult ? pollResult.server.runId : pollResult.kind,
+      pollResult.kind === 'data' && [
+        pollResult.replication.role,
+        pollResult.cluster?.state,
+        pollResult.cluster?.peers.filter(({ flags }) => flags.includes('myself')),
       ],
-      answer.kind === 'sentinel' &&
-        answer.views.map((view) => [
+      pollResult.kind === 'sentinel' &&
+        pollResult.masterViews.map((view) => [
           view.masterIp,
           view.masterPort,
           view.flags,
@@ -46,7 +46,7 @@ export class ClientAccessWatch {
     if (
       this.#isChecking ||
       topologyWithEvidence.runningOperations ||
-      topologyWithEvidence.nodes.some(({ answer }) => answer.kind === 'pending')
+      topologyWithEvidence.nodes.some(({ pollResult }) => pollResult.kind === 'pending')
     )
       return;
     const routingKey = routingKeyOf(topologyWithEvidence);

@@ -1,23 +1,23 @@
 import { findingToFailedCheck, type ReadinessCheck } from '../../core/model/checks';
 import { Failure, raceWithCancellation, throwIfCancelled } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
-import type { NodeAnswer } from '../../core/model/snapshot';
+import type { PollResult } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { Work } from '../../topologies/nodes/task';
+import type { OperationScope } from '../../topologies/nodes/operation-scope';
 import type { AddressEntryWithLogins } from '../addresses/address-entry';
-import type { AddressSurvey } from '../addresses/address-survey';
+import type { AddressTopologyPoller } from '../addresses/address-survey';
 import type { Diagnosis } from '../findings/diagnose';
 import type { AddressMonitor } from './address-monitor';
 
-type MissingAccessInput = 'login' | 'authority' | 'certificate' | 'serverName' | 'masterName';
+type MissingConnectionInput = 'login' | 'authority' | 'certificate' | 'serverName' | 'masterName';
 
 /** No server answers at an address that the user named, which may be mistyped. */
-export class AddressUnreachable extends Failure {}
+export class AddressUnreachableFailure extends Failure {}
 
 /** A failure that the user can resolve by providing one more input. */
-export class AccessInputNeeded extends Failure {
+export class ConnectionInputNeededFailure extends Failure {
   constructor(
-    readonly missingInput: MissingAccessInput,
+    readonly missingInput: MissingConnectionInput,
     what: Text,
     why: string,
     readonly choices: readonly string[] = [],
@@ -32,22 +32,22 @@ export class AccessInputNeeded extends Failure {
  * @throws AccessInputNeeded, Failure if none of the servers can be queried; Cancelled
  */
 export async function surveyServersByAddress(
-  { monitor, operation }: Work<AddressMonitor>,
+  { monitor, operation }: OperationScope<AddressMonitor>,
   access: AddressEntryWithLogins,
-): Promise<AddressSurvey> {
+): Promise<AddressTopologyPoller> {
   const survey = await monitor.createAddressSurvey(access);
-  operation.step(text('Checking {0}', survey.name));
+  operation.reportStep(text('Checking {0}', survey.name));
   try {
     throwIfCancelled(operation.signal);
     await raceWithCancellation(survey.poll(), operation.signal);
-    const seeds = survey.routes.filter(({ isSeed }) => isSeed);
-    const failures = seeds.flatMap(({ name, answer }) =>
-      answer.kind === 'unreachable' ? toSeedFailure(name, answer, access) : [],
+    const seeds = survey.polledAddresses.filter(({ isSeed }) => isSeed);
+    const failures = seeds.flatMap(({ name, pollResult }) =>
+      pollResult.kind === 'unreachable' ? toSeedFailure(name, pollResult, access) : [],
     );
     if (failures.length === seeds.length)
-      throw failures.find((one) => one instanceof AccessInputNeeded) ?? failures[0];
-    for (const { name, answer } of seeds)
-      assertMasterNameIsUnambiguous(name, answer, access.entry.masterName);
+      throw failures.find((one) => one instanceof ConnectionInputNeededFailure) ?? failures[0];
+    for (const { name, pollResult } of seeds)
+      assertMasterNameIsUnambiguous(name, pollResult, access.entry.masterName);
     return survey;
   } catch (error) {
     survey.dispose();
@@ -57,17 +57,17 @@ export async function surveyServersByAddress(
 
 function assertMasterNameIsUnambiguous(
   sentinelName: string,
-  answer: NodeAnswer,
+  pollResult: PollResult,
   wantedMasterName: string | undefined,
 ): void {
-  if (answer.kind !== 'sentinel') return;
-  const names = answer.views.map(({ masterName }) => masterName).sort();
+  if (pollResult.kind !== 'sentinel') return;
+  const names = pollResult.masterViews.map(({ masterName }) => masterName).sort();
   if (wantedMasterName === undefined ? names.length < 2 : names.includes(wantedMasterName)) return;
   const what =
     wantedMasterName === undefined
       ? text('{0} monitors several masters', sentinelName)
       : text('{0} does not monitor {1}', sentinelName, wantedMasterName);
-  throw new AccessInputNeeded(
+  throw new ConnectionInputNeededFailure(
     'masterName',
     what,
     `${wantedMasterName === undefined ? '' : 'it monitors '}${names.join(', ') || 'none'}`,
@@ -77,13 +77,13 @@ function assertMasterNameIsUnambiguous(
 
 function toSeedFailure(
   name: string,
-  { reason, cause: why, failure }: Extract<NodeAnswer, { kind: 'unreachable' }>,
+  { reason, cause: why, failure }: Extract<PollResult, { kind: 'unreachable' }>,
   { entry, logins }: AddressEntryWithLogins,
 ): Failure {
   if (failure) return new Failure(failure.what, failure);
   if (reason === 'auth') {
     if (why.startsWith('NOPERM'))
-      return new AccessInputNeeded(
+      return new ConnectionInputNeededFailure(
         'login',
         text('This user does not have permission to read the state of {0}', name),
         why,
@@ -92,17 +92,17 @@ function toSeedFailure(
       logins.length === 0
         ? text('{0} requires a password', name)
         : text('{0} rejects the user or the password', name);
-    return new AccessInputNeeded('login', what, why);
+    return new ConnectionInputNeededFailure('login', what, why);
   }
   if (reason === 'trust') {
     if (/alert|key values/i.test(why))
-      return new AccessInputNeeded(
+      return new ConnectionInputNeededFailure(
         'certificate',
         text('{0} requires a client certificate that it trusts', name),
         why,
       );
     const missingInput = /altnames|cert's/.test(why) ? 'serverName' : 'authority';
-    return new AccessInputNeeded(
+    return new ConnectionInputNeededFailure(
       missingInput,
       text('The certificate of {0} could not be verified', name),
       why.replace(/; if the root CA.*/, ''),
@@ -122,13 +122,13 @@ function toSeedFailure(
   if (/^[A-Z]{3,}( |$)/.test(why))
     return new Failure(text('{0} rejects the commands that Topology Lab sends', name), { why });
   if (/^(connect|getaddrinfo|no connection) /.test(why))
-    return new AddressUnreachable(text('{0} cannot be reached from here', name), {
+    return new AddressUnreachableFailure(text('{0} cannot be reached from here', name), {
       why,
       next: text(
         'Check the host and the port, and that the server is running. If it is in a container, its port must be published.',
       ),
     });
-  return new AddressUnreachable(
+  return new AddressUnreachableFailure(
     text('{0} accepts connections, but does not answer as a Redis or Valkey server', name),
     {
       why,

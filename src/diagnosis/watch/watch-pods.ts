@@ -11,7 +11,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { Work } from '../../topologies/nodes/task';
+import type { OperationScope } from '../../topologies/nodes/operation-scope';
 import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
 import type { TopologyHealthSummary } from '../findings/diagnose-all';
@@ -32,8 +32,8 @@ export type PodQuery = {
  * @returns their survey, to be watched by the monitor or disposed of
  * @throws Failure if the pods cannot be listed; Cancelled
  */
-export async function findPods(
-  { monitor, operation: { signal, step } }: Work<AddressMonitor>,
+export async function surveyPodServers(
+  { monitor, operation: { signal, reportStep: step } }: OperationScope<AddressMonitor>,
   query: PodQuery,
 ): Promise<PodSurvey> {
   const target = await resolveKubeTarget(query);
@@ -94,13 +94,17 @@ export class PodTopologies {
     app: Application,
     query: PodQuery,
     operation: OperationContext,
-    work: (podTopologies: PodTopologies) => Promise<T>,
+    callback: (podTopologies: PodTopologies) => Promise<T>,
   ): Promise<T> {
     const monitor = new AddressMonitor({ log: app.log });
-    const podTopologies = new PodTopologies(app, monitor, await findPods({ monitor, operation }, query));
+    const podTopologies = new PodTopologies(
+      app,
+      monitor,
+      await surveyPodServers({ monitor, operation }, query),
+    );
     try {
       if (monitor.store.topologies.length === 0) throw noPodServersFailure(podTopologies.survey);
-      return await work(podTopologies);
+      return await callback(podTopologies);
     } finally {
       podTopologies.app.diagnostics.dispose();
       monitor.dispose();
@@ -110,8 +114,18 @@ export class PodTopologies {
   diagnoseAll(signal: AbortSignal): Promise<TopologyHealthSummary[]> {
     return Promise.all(
       this.monitor.store.topologies.map(async ({ id }) => {
-        const { topology, health, conditions = [] } = await diagnoseTopology(this.app, id, signal);
-        return { engine: this.survey.entry.context ?? '', topology, health, conditions, notes: [] };
+        const {
+          topology,
+          health,
+          failoverConditions: conditions = [],
+        } = await diagnoseTopology(this.app, id, signal);
+        return {
+          engine: this.survey.entry.context ?? '',
+          topology,
+          health,
+          failoverConditions: conditions,
+          interruptedDrillNotes: [],
+        };
       }),
     );
   }
@@ -145,7 +159,7 @@ export class PodTopologies {
       if (untriedNodes.length === 0) return topology;
       for (const { name } of untriedNodes) {
         triedNames.add(name);
-        this.survey.routeTo(name)?.useLogin(login);
+        this.survey.polledAddressOf(name)?.useLogin(login);
       }
       await this.monitor.queryNodes(topology.id);
     }

@@ -1,6 +1,6 @@
 import { withHashTag } from '../../core/model/slots/key-names';
 import { type Text, text } from '../../core/model/text';
-import type { ClusterFinding, KeyLibrary } from './finding';
+import type { ClusterFinding, KeyNamingLibrary } from './finding';
 import { isSplittableBySlot } from './libraries';
 
 /** Describes what would happen on a cluster. */
@@ -75,9 +75,9 @@ export function describeClusterConsequence({
 }
 
 export function describeClusterFixes(finding: ClusterFinding): Text[] {
-  const { rule, command, owner } = finding;
+  const { rule, command, keyLibrary: owner } = finding;
   if (owner) return [LIBRARY_FIXES[owner]];
-  if (finding.isCleanup)
+  if (finding.isTestCleanup)
     return [
       text(
         'If only your tests send this command, your program needs no change, and you can accept this finding. To run the tests on a cluster, flush every master.',
@@ -150,7 +150,7 @@ export function describeClusterFixes(finding: ClusterFinding): Text[] {
 }
 
 /** The keys of the example, with the suggested hash tag. */
-export const exampleKeysWithHashTag = ({ example, hashTag }: ClusterFinding): string[] =>
+export const exampleKeysWithHashTag = ({ exampleKeys: example, hashTag }: ClusterFinding): string[] =>
   hashTag ? example.map(({ key }) => withHashTag(key, hashTag.tag)) : [];
 
 const withoutMultiAdvice = ({ clientWithoutMulti }: ClusterFinding): Text[] =>
@@ -183,7 +183,7 @@ const keepOffClusterAdvice = (library: string): Text =>
     library,
   );
 
-const LIBRARY_FIXES: Readonly<Record<KeyLibrary, Text>> = {
+const LIBRARY_FIXES: Readonly<Record<KeyNamingLibrary, Text>> = {
   bull: text(
     'These look like keys of Bull or BullMQ. Set {0} on the queue and its workers. Queues with the same prefix share one slot, and all queues of a flow must be in the same slot.',
     "prefix: '{jobs}'",

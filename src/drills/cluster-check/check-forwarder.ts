@@ -24,13 +24,13 @@ const CONNECT_TIMEOUT_MS = 15_000;
 const DRAIN_TIMEOUT_MS = 2000;
 
 export interface CheckForwarderRequest {
-  readonly access: ProgramConnectionSettings;
+  readonly connectionSettings: ProgramConnectionSettings;
   /** Whether the program may have the server's port built in, so that no other will do. */
-  readonly needsPort?: boolean | undefined;
+  readonly needsServerPort?: boolean | undefined;
 }
 
 /** Stands between a program and the server that it would have used. */
-export interface CheckForwarder {
+export interface ClusterCheckForwarder {
   /** Environment variables that lead a program to the forwarder. */
   readonly variables: Readonly<Record<string, string>>;
   /** Lets the commands that are on their way reach the server, and closes. */
@@ -60,18 +60,18 @@ export const canForwarderTakeMasterPort = async (app: Application, { shape }: Sp
 export async function openCheckForwarder(
   app: Application,
   id: string,
-  { access: { info, password, variables }, needsPort }: CheckForwarderRequest,
+  { connectionSettings: { info, password, variables }, needsServerPort: needsPort }: CheckForwarderRequest,
   traffic: ForwardedTraffic,
   signal: AbortSignal,
-): Promise<CheckForwarder | undefined> {
+): Promise<ClusterCheckForwarder | undefined> {
   if (!(await publishesOnlyOnLoopback(app))) return undefined;
   const { monitor, log } = app;
-  const topology = await monitor.query(id);
+  const topology = await monitor.queryNodesOrThrow(id);
   const server = requireTopologyExists(info.nodes[0]);
   const node = requireTopologyExists(
     dataNodes(topology).find(({ container }) => container?.publishedPort === server.port),
   );
-  const tlsIdentity = await monitor.targetTo(node.id)?.tls?.();
+  const tlsIdentity = await monitor.targetTo(node.id)?.readTlsIdentity?.();
   const issuer = info.tls ? await loadCertificateIssuer(monitor, topology, signal) : undefined;
   /** Connections to the server that are open or being opened. */
   let openConnectionCount = 0;

@@ -38,13 +38,13 @@ const UNCHECKED_NOTES: Readonly<Record<RecordedClusterCheck['forwardedShare'], r
 
 /** The open findings of an outcome, without those that look like the tests' clean-up. */
 const nonCleanupFindings = (check: RecordedClusterCheck, outcome: OutcomeOnCluster): ClusterFinding[] =>
-  unacceptedFindings(check, outcome).filter(({ isCleanup }) => !isCleanup);
+  unacceptedFindings(check, outcome).filter(({ isTestCleanup: isCleanup }) => !isCleanup);
 
 const cleanupFindings = ({ findings }: RecordedClusterCheck): ClusterFinding[] =>
-  findings.filter(({ isCleanup, accepted }) => isCleanup && !accepted);
+  findings.filter(({ isTestCleanup: isCleanup, isAccepted: accepted }) => isCleanup && !accepted);
 
 export function clusterCheckSummary(check: RecordedClusterCheck): Text {
-  const { nodesRunUnrecorded, refused } = check;
+  const { nodesRunUnrecorded, refusedCommands: refused } = check;
   const sentences = [
     nodesRunUnrecorded.length > 0 &&
       text(
@@ -58,7 +58,7 @@ export function clusterCheckSummary(check: RecordedClusterCheck): Text {
 }
 
 function findingsSummary(check: RecordedClusterCheck): Text[] {
-  const commandCount = formatCount(check.commands);
+  const commandCount = formatCount(check.commandCount);
   const [refusedCount = 0, differentCount = 0, dependsCount = 0] = CLUSTER_OUTCOMES.map(
     (outcome) => nonCleanupFindings(check, outcome).length,
   );
@@ -131,7 +131,7 @@ export function clusterCheckReport(
   check: RecordedClusterCheck,
   command: string,
 ): ReportDocument {
-  const { findings, unusedAcceptedEntries, unrecordedNodes, refused } = check;
+  const { findings, unusedAcceptedEntries, unrecordedNodes, refusedCommands: refused } = check;
   const commandParts = (lines: readonly string[]): ReportPart[] =>
     lines.length > 0 ? [{ kind: 'commands', lines }] : [];
   const sections: ReportSection[] = [
@@ -142,7 +142,7 @@ export function clusterCheckReport(
     { title: text('Probably the tests’ clean-up'), parts: findingParts(cleanupFindings(check)) },
     {
       title: text('Accepted findings'),
-      parts: commandParts(findings.filter(({ accepted }) => accepted).map(findingHeadline)),
+      parts: commandParts(findings.filter(({ isAccepted: accepted }) => accepted).map(findingHeadline)),
     },
     { title: text('Accepted, but not seen in this run'), parts: commandParts(unusedAcceptedEntries) },
     {
@@ -188,7 +188,7 @@ function findingParts(findings: readonly ClusterFinding[]): ReportPart[] {
   const groups = groupBy(findings, (finding) => {
     const fixes = describeClusterFixes(finding);
     // Advice for the same patterns differs only in the keys that it uses as an example.
-    return JSON.stringify(finding.hashTag ? [fixes.map(({ key }) => key), finding.patterns] : fixes);
+    return JSON.stringify(finding.hashTag ? [fixes.map(({ key }) => key), finding.keyPatterns] : fixes);
   });
   const libraryNote = text(
     'If a library chooses these key names, put the hash tag in the library’s prefix or namespace option, and check that the library supports clusters.',
@@ -206,13 +206,13 @@ function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): Repo
   const [first] = group;
   const fix = joinTexts(describeClusterFixes(first), ' ') ?? '';
   const example = joinTexts(
-    first.example.map(({ key, slot }) => text('“{0}” (slot {1})', key, slot)),
+    first.exampleKeys.map(({ key, slot }) => text('“{0}” (slot {1})', key, slot)),
     ', ',
   );
   const isCertain =
     first.outcome !== 'depends' ||
-    first.isCleanup ||
-    (first.owner !== undefined && first.rule !== 'pipeline');
+    first.isTestCleanup ||
+    (first.keyLibrary !== undefined && first.rule !== 'pipeline');
   return [
     { kind: 'commands', lines: group.map(findingHeadline) },
     ...distinctBy(group.map(describeClusterConsequence), (what) => JSON.stringify(what)).map(noteReportPart),

@@ -12,8 +12,12 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
-import { settleAll } from '../../topologies/nodes/wait';
-import { type CheckForwarder, type CheckForwarderRequest, openCheckForwarder } from './check-forwarder';
+import { awaitAllThenThrow } from '../../topologies/nodes/wait';
+import {
+  type CheckForwarderRequest,
+  type ClusterCheckForwarder,
+  openCheckForwarder,
+} from './check-forwarder';
 import {
   type ClusterIncident,
   isFlushCommand,
@@ -29,7 +33,7 @@ export interface ClusterCheckRecording {
   /** Environment variables that lead a program through the forwarder; undefined if there is none. */
   readonly variables: Readonly<Record<string, string>> | undefined;
   /** How many commands the programs have sent so far. */
-  commands(): number;
+  commandCount(): number;
   /** Resolves when the recording has ended. If it broke off, {@link stop} says why. */
   readonly ended: Promise<unknown>;
   /** Ends the recording and returns its result. @throws Failure if it broke off or is empty; Cancelled */
@@ -41,7 +45,7 @@ export interface ClusterCheckRecording {
 /** For a program that the caller starts once the recording has begun. */
 export interface CheckedProgramRequest extends CheckForwarderRequest {
   /** Advice for the case that the program does not use the topology. */
-  readonly ifUnused?: Text | undefined;
+  readonly adviceIfUnused?: Text | undefined;
 }
 
 /**
@@ -59,14 +63,14 @@ export async function startClusterCheck(
   program?: CheckedProgramRequest,
 ): Promise<ClusterCheckRecording> {
   const { monitor } = app;
-  const topology = await monitor.query(id);
+  const topology = await monitor.queryNodesOrThrow(id);
   assertRecordable(topology);
   const startedAt = Date.now();
   const tally = new ClusterFindingTally(acceptedFindingIds);
   const reportIncident = (incident: ClusterIncident): void => tally.add(incident);
   const recorders = new Map<string, MonitorRecorder>();
   let traffic: ForwardedTraffic | undefined;
-  let forwarder: CheckForwarder | undefined;
+  let forwarder: ClusterCheckForwarder | undefined;
   const close = (): void => {
     for (const recorder of recorders.values()) recorder.close();
     void forwarder?.close();
@@ -78,7 +82,7 @@ export async function startClusterCheck(
     );
   };
   try {
-    await settleAll(
+    await awaitAllThenThrow(
       dataNodes(topology)
         .filter((node) => observedRole(node) !== undefined)
         .map(startRecorder),
@@ -98,7 +102,7 @@ export async function startClusterCheck(
   const countCommands = (): number =>
     [...recorders.values()].reduce((sum, one) => sum + one.traffic.commandCount, 0);
   const stop = async (operation: OperationContext): Promise<RecordedClusterCheck> => {
-    operation.step(text('Reading the rest of the recording'));
+    operation.reportStep(text('Reading the rest of the recording'));
     operation.signal.addEventListener('abort', close);
     try {
       throwIfCancelled(operation.signal);
@@ -111,7 +115,8 @@ export async function startClusterCheck(
       close();
     }
     const refusedCommands = traffic?.refusedCommands ?? [];
-    if (countCommands() === 0) throw nothingCheckedFailure(topology.name, refusedCommands, program?.ifUnused);
+    if (countCommands() === 0)
+      throw nothingCheckedFailure(topology.name, refusedCommands, program?.adviceIfUnused);
     const unrecordedNodes = dataNodes(monitor.store.get(id) ?? topology).filter(
       ({ name }) => !recorders.has(name),
     );
@@ -119,19 +124,21 @@ export async function startClusterCheck(
     const isCleanup = [...recorders.values()].some((one) => one.traffic.flushesLookLikeCleanup);
     const forwardedCount = traffic?.commandCount ?? 0;
     return {
-      commands: countCommands(),
+      commandCount: countCommands(),
       findings: tally.findings.map((one) =>
-        isCleanup && one.rule === 'one-node' && isFlushCommand(one.command) ? { ...one, isCleanup } : one,
+        isCleanup && one.rule === 'one-node' && isFlushCommand(one.command)
+          ? { ...one, isTestCleanup: isCleanup }
+          : one,
       ),
       unusedAcceptedEntries: tally.unusedAcceptedEntries,
       unrecordedNodes: unrecordedNodes.map(({ name }) => name),
       nodesRunUnrecorded: unrecordedNodes.filter((_, i) => hasRunByNode[i]).map(({ name }) => name),
       forwardedShare: forwardedCount === 0 ? 'none' : forwardedCount < countCommands() ? 'some' : 'all',
-      refused: refusedCommands,
+      refusedCommands,
     };
   };
   const ended = Promise.race([...recorders.values()].map((recorder) => recorder.ended));
-  return { variables: forwarder?.variables, commands: countCommands, ended, stop, close };
+  return { variables: forwarder?.variables, commandCount: countCommands, ended, stop, close };
 }
 
 function nothingCheckedFailure(

@@ -74,7 +74,7 @@ export class ClusterFindingTally {
   add(incident: ClusterIncident): void {
     const keyNames = [...new Set(incident.keys)].map(printableKey);
     const finding = findingOf(incident, keyNames, this.#matchAcceptedEntries(incident.command, keyNames));
-    const { outcome, rule, command, owner, accepted } = finding;
+    const { outcome, rule, command, keyLibrary: owner, isAccepted: accepted } = finding;
     const groupKey = [outcome, rule, command, owner, finding.clientWithoutMulti, accepted].join();
     const groupsByPrefix = this.#groupsByCommand.get(groupKey) ?? new Map<string, FindingsWithSamePrefix>();
     const incidentPrefixes = sortedDistinct(keyNames.map(keyPrefixPatternOf));
@@ -93,17 +93,17 @@ export class ClusterFindingTally {
       prefixGroup.isMerged ||
       !isWithinLimits ||
       libraryNeedsOneSlot(owner) ||
-      finding.patterns.length > MAX_PATTERNS;
-    const patterns = groupsByPrefixOnly ? prefixes : finding.patterns;
+      finding.keyPatterns.length > MAX_PATTERNS;
+    const patterns = groupsByPrefixOnly ? prefixes : finding.keyPatterns;
     const existingFinding = byPatterns.get(patterns.join(' '));
     byPatterns.set(
       patterns.join(' '),
-      existingFinding ? mergeFindings(existingFinding, finding) : { ...finding, patterns },
+      existingFinding ? mergeFindings(existingFinding, finding) : { ...finding, keyPatterns: patterns },
     );
     if (byPatterns.size <= MAX_FINDINGS_PER_KEY_PREFIX) return;
     const combinedFinding = [...byPatterns.values()].reduce(mergeFindings);
     byPatterns.clear();
-    byPatterns.set(prefixes.join(' '), { ...combinedFinding, patterns: prefixes });
+    byPatterns.set(prefixes.join(' '), { ...combinedFinding, keyPatterns: prefixes });
     prefixGroup.isMerged = true;
   }
 
@@ -153,17 +153,17 @@ function findingOf(
     outcome: clusterOutcomeOf(incident, keyLibrary),
     rule,
     command,
-    patterns: sortedDistinct(
+    keyPatterns: sortedDistinct(
       rule === 'database' || rule === 'notifications' ? keyNames : keyNames.map(keyPatternOf),
     ),
     count: 1,
     programs: [describeSender(sender)].filter(Boolean),
-    example: example.map((key) => ({ key: printableKey(key), slot: slotOfByteString(key) })),
+    exampleKeys: example.map((key) => ({ key: printableKey(key), slot: slotOfByteString(key) })),
     hashTag: example.length > 1 && !keyLibrary && rule !== 'pipeline' ? suggestHashTag(keyNames) : undefined,
-    owner: keyLibrary,
+    keyLibrary,
     clientWithoutMulti: command === 'MULTI' ? nameOfClientWithoutMulti(sender) : undefined,
-    isCleanup: false,
-    accepted,
+    isTestCleanup: false,
+    isAccepted: accepted,
   };
 }
 
@@ -189,16 +189,17 @@ function describeSender({ name, library }: CommandSender): string {
 
 function mergeFindings(first: ClusterFinding, next: ClusterFinding): ClusterFinding {
   // Say one call uses user:1 and cart:1, and the next user:1 and cart:2. Then the id as a hash tag would not fix both.
-  const { example, hashTag } = first.hashTag?.spreads && next.hashTag?.spreads === false ? next : first;
+  const { exampleKeys: example, hashTag } =
+    first.hashTag?.spreads && next.hashTag?.spreads === false ? next : first;
   const programs = sortedDistinct([...first.programs, ...next.programs]).slice(0, MAX_PROGRAMS);
-  return { ...first, count: first.count + next.count, programs, example, hashTag };
+  return { ...first, count: first.count + next.count, programs, exampleKeys: example, hashTag };
 }
 
-const exampleKeysOf = ({ example }: ClusterFinding): string[] => example.map(({ key }) => key);
+const exampleKeysOf = ({ exampleKeys: example }: ClusterFinding): string[] => example.map(({ key }) => key);
 
 const coversKey = (finding: ClusterFinding, key: string): boolean =>
   exampleKeysOf(finding).includes(key) ||
-  finding.patterns.some((pattern) => pattern !== '*' && fitsKeyPattern(key, pattern));
+  finding.keyPatterns.some((pattern) => pattern !== '*' && fitsKeyPattern(key, pattern));
 
 const shareKeys = (a: ClusterFinding, b: ClusterFinding): boolean =>
   a !== b &&
@@ -210,10 +211,10 @@ function withConsistentHashTags(findings: readonly ClusterFinding[]): ClusterFin
   // A finding that the user has accepted must not force the keys of the others into one slot.
   const tagsForAll = hashTagChangesForConsistency(findingsWithHashTag);
   const tagsForUnaccepted = hashTagChangesForConsistency(
-    findingsWithHashTag.filter(({ accepted }) => !accepted),
+    findingsWithHashTag.filter(({ isAccepted: accepted }) => !accepted),
   );
   return findings.map((finding) => {
-    const tags = finding.accepted ? tagsForAll : tagsForUnaccepted;
+    const tags = finding.isAccepted ? tagsForAll : tagsForUnaccepted;
     return tags.has(finding) ? { ...finding, hashTag: tags.get(finding) } : finding;
   });
 }

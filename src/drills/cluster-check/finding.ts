@@ -22,7 +22,7 @@ export type ClusterCheckRule =
   | 'all-shards';
 
 /** A library that chooses key names itself. */
-export type KeyLibrary = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';
+export type KeyNamingLibrary = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';
 
 /** The client that sent a command. Its name and its library may be empty. */
 export interface CommandSender {
@@ -41,7 +41,7 @@ export interface ClusterIncident {
   readonly keys: readonly ByteString[];
   readonly sender: CommandSender;
   /** For a transaction, the commands in it, and WATCH if it was used. Otherwise the previous command. */
-  readonly context?: readonly string[];
+  readonly relatedCommands?: readonly string[];
 }
 
 /** Incidents of one command and key pattern. */
@@ -49,18 +49,18 @@ export interface ClusterFinding {
   readonly outcome: OutcomeOnCluster;
   readonly rule: ClusterCheckRule;
   readonly command: string;
-  readonly patterns: readonly string[];
+  readonly keyPatterns: readonly string[];
   readonly count: number;
   readonly programs: readonly string[];
   /** Keys that were used together; empty if the rule is not about slots. */
-  readonly example: readonly { readonly key: string; readonly slot: number }[];
+  readonly exampleKeys: readonly { readonly key: string; readonly slot: number }[];
   readonly hashTag: SuggestedHashTag | undefined;
-  readonly owner: KeyLibrary | undefined;
+  readonly keyLibrary: KeyNamingLibrary | undefined;
   /** For a transaction, the name of its client, if that client has no transactions on a cluster. */
   readonly clientWithoutMulti: string | undefined;
   /** Whether it is a flush that looks like the tests' clean-up. */
-  readonly isCleanup: boolean;
-  readonly accepted: boolean;
+  readonly isTestCleanup: boolean;
+  readonly isAccepted: boolean;
 }
 
 /** A command that the recorded server did not execute. */
@@ -74,7 +74,7 @@ export interface RefusedCommand {
 /** The result of a complete recording. */
 export interface RecordedClusterCheck {
   /** The number of commands that the user's programs sent, without the commands of scripts and those for connecting. */
-  readonly commands: number;
+  readonly commandCount: number;
   /** The findings, the worst first. */
   readonly findings: readonly ClusterFinding[];
   /** Accepted entries that nothing matched. */
@@ -85,18 +85,18 @@ export interface RecordedClusterCheck {
   readonly nodesRunUnrecorded: readonly string[];
   /** How many of the commands passed through the forwarder, which alone sees pipelines and refusals. */
   readonly forwardedShare: 'all' | 'some' | 'none';
-  readonly refused: readonly RefusedCommand[];
+  readonly refusedCommands: readonly RefusedCommand[];
 }
 
 /** How a finding is named, also in the list of accepted ones. */
 export const clusterFindingId = ({
   command,
-  patterns,
-}: Pick<ClusterFinding, 'command' | 'patterns'>): string => [command, ...patterns].join(' ');
+  keyPatterns: patterns,
+}: Pick<ClusterFinding, 'command' | 'keyPatterns'>): string => [command, ...patterns].join(' ');
 
 /** How a report names a finding. Unlike the id, it never looks like a command that does not exist. */
 export function clusterFindingLabel(finding: ClusterFinding): string {
-  const { command, patterns } = finding;
+  const { command, keyPatterns: patterns } = finding;
   const label = COMMAND_LABELS.get(command);
   if (label === undefined) return clusterFindingId(finding);
   return patterns.length > 0 ? `${label}: ${patterns.join(' ')}` : label;
@@ -119,7 +119,7 @@ export const isFlushCommand = (command: string): boolean => command === 'FLUSHDB
 export const unacceptedFindings = (
   { findings }: RecordedClusterCheck,
   outcome: OutcomeOnCluster,
-): ClusterFinding[] => findings.filter((finding) => !finding.accepted && finding.outcome === outcome);
+): ClusterFinding[] => findings.filter((finding) => !finding.isAccepted && finding.outcome === outcome);
 
 export function clusterCheckVerdict(
   check: RecordedClusterCheck,

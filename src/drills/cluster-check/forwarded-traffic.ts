@@ -58,7 +58,7 @@ export class ForwardedTraffic {
     };
   }
 
-  #noteError(name: string, { code = '' }: ForwardedReply): void {
+  #noteError(name: string, { errorCode: code = '' }: ForwardedReply): void {
     const reason = this.keyPositions.has(name) ? REFUSAL_CODE_PATTERN.exec(code)?.[0] : 'unknown command';
     if (reason === undefined || isConnectionUpkeepCommand(name)) return;
     const command = printableKey(name.slice(0, MAX_NAME_LENGTH));

@@ -1,10 +1,10 @@
-import type { ClusterIncident, CommandSender, KeyLibrary, OutcomeOnCluster } from './finding';
+import type { ClusterIncident, CommandSender, KeyNamingLibrary, OutcomeOnCluster } from './finding';
 
 const BULL_STATE_KEY_PATTERN = /:(?:wait|stalled-check|marker|meta-paused|prioritized)$/;
 const BULL_OTHER_KEY_PATTERN = /:(?:active|paused|delayed|meta|events|id|stalled)$/;
 
 /** The library that these keys look like. Bull's are recognized under any prefix. */
-export function detectKeyLibrary(keyNames: readonly string[]): KeyLibrary | undefined {
+export function detectKeyLibrary(keyNames: readonly string[]): KeyNamingLibrary | undefined {
   const hasKeyLike = (pattern: RegExp): boolean => keyNames.some((name) => pattern.test(name));
   if (hasKeyLike(/^\{?bq\}?:/)) return 'bee-queue';
   if (hasKeyLike(/^bull:/) || (hasKeyLike(BULL_STATE_KEY_PATTERN) && hasKeyLike(BULL_OTHER_KEY_PATTERN)))
@@ -17,7 +17,7 @@ export function detectKeyLibrary(keyNames: readonly string[]): KeyLibrary | unde
 }
 
 /** Libraries that are known to fail unless all their keys share a slot. Their findings are grouped by prefix. */
-export const libraryNeedsOneSlot = (keyLibrary: KeyLibrary | undefined): boolean =>
+export const libraryNeedsOneSlot = (keyLibrary: KeyNamingLibrary | undefined): boolean =>
   keyLibrary === 'bull' ||
   keyLibrary === 'bee-queue' ||
   keyLibrary === 'bottleneck' ||
@@ -46,7 +46,7 @@ const FAN_OUT_COMMANDS: readonly (readonly [library: RegExp, commands: RegExp])[
 /** The outcome of an incident once the program uses the cluster client of its library. */
 export function clusterOutcomeOf(
   incident: ClusterIncident,
-  keyLibrary: KeyLibrary | undefined,
+  keyLibrary: KeyNamingLibrary | undefined,
 ): OutcomeOnCluster {
   const { rule, command, sender } = incident;
   switch (rule) {
@@ -77,13 +77,21 @@ export function clusterOutcomeOf(
 }
 
 /** The pipelines of redis-py, and the bulk writes of Keyv, are transactions only on a single server. */
-function mayBeNonAtomicOnCluster({ sender: { library }, context = [] }: ClusterIncident): boolean {
+function mayBeNonAtomicOnCluster({
+  sender: { library },
+  relatedCommands: context = [],
+}: ClusterIncident): boolean {
   if (context.includes('WATCH')) return false;
   if (library.startsWith('node-redis')) return /^(?:SET|UNLINK|DEL|EXISTS)$/.test(context.join());
   return /^$|^(?:redis|valkey)-py|^go-redis|^redisson/i.test(library);
 }
 
-function mayBeSentToAllMasters({ command, keys, sender, context = [] }: ClusterIncident): boolean {
+function mayBeSentToAllMasters({
+  command,
+  keys,
+  sender,
+  relatedCommands: context = [],
+}: ClusterIncident): boolean {
   // The client loads a script when a call has failed, so it may do that on each node.
   if (command === 'SCRIPT' && context.includes('EVALSHA')) return true;
   if (command === 'PUBSUB') return keys.some((channel) => channel.startsWith('socket.io'));

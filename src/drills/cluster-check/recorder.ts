@@ -12,9 +12,9 @@ import {
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { openRedisClient } from '../../core/redis/open-client';
-import { ConnectionLost, NoReply, ServerError, withReplyTimeout } from '../../core/redis/reply';
+import { ConnectionLostError, NoReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { type MonitorEvent, MonitorParser } from '../programs/monitor-parser';
+import { type MonitorFeedEvent, MonitorFeedParser } from '../programs/monitor-parser';
 import type { ClusterIncident } from './finding';
 import { ServerTrafficAnalyzer } from './server-traffic';
 
@@ -108,21 +108,21 @@ export class MonitorRecorder {
         (error: unknown) => error,
       );
       if (replyError === undefined) return;
-      if (!(replyError instanceof NoReply) || chunksBefore === this.#chunkCount) throw replyError;
+      if (!(replyError instanceof NoReplyError) || chunksBefore === this.#chunkCount) throw replyError;
     }
   }
 
   async #readStream(): Promise<never> {
-    const parser = new MonitorParser();
+    const parser = new MonitorFeedParser();
     for await (const chunk of this.stream as AsyncIterable<Buffer>) {
       this.#chunkCount++;
       await this.#handleEvents(parser.push(chunk));
     }
-    throw new ConnectionLost('the server closed the connection');
+    throw new ConnectionLostError('the server closed the connection');
   }
 
   /** Commands are judged at once, up to the first whose keys the server must name. The rest shares that round trip. */
-  async #handleEvents(events: readonly MonitorEvent[]): Promise<void> {
+  async #handleEvents(events: readonly MonitorFeedEvent[]): Promise<void> {
     const commandsWithUnknownKeys: MonitorFeedCommand[] = [];
     const deferredJudgments: ((keyLists: readonly ByteString[][]) => void)[] = [];
     for (const event of events) {
@@ -145,7 +145,7 @@ export class MonitorRecorder {
       'GETKEYS',
       ...sliceArgs(command, 0).map((arg) => Buffer.from(arg, 'latin1')),
     ]);
-    return (await this.connection.batchBytes(queries, timeLimits.stalledReply)).map((reply) => {
+    return (await this.connection.runAllSettledAsBytes(queries, timeLimits.stalledReply)).map((reply) => {
       if (
         reply instanceof ServerError &&
         !/no key arguments|Invalid (?:number of )?arguments/.test(reply.message)
@@ -155,7 +155,7 @@ export class MonitorRecorder {
     });
   }
 
-  #handleReply(event: MonitorEvent): void {
+  #handleReply(event: MonitorFeedEvent): void {
     if (event.kind === 'unknown') throw new Error('a line of MONITOR was not understood');
     if (event.kind === 'clients') this.traffic.onClientList(event.clients);
     this.#replyCallbacks.shift()?.(event.kind === 'reply' ? event.refusal : undefined);

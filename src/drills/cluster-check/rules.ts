@@ -57,7 +57,7 @@ const NO_CLUSTER_FLAG_PATTERN = /^#![^\n]* flags=(?:[\w-]+,)*no-cluster\b/;
  * Whether the command sends a script or a function with the flag `no-cluster`. Later calls show only a digest or a
  * name.
  */
-function hasNoClusterFlag({ name, length, argAt }: MonitorFeedCommand): boolean {
+function hasNoClusterFlag({ name, argCount: length, argAt }: MonitorFeedCommand): boolean {
   if (name === 'EVAL' || name === 'EVAL_RO') return NO_CLUSTER_FLAG_PATTERN.test(argAt(1));
   if ((name !== 'SCRIPT' && name !== 'FUNCTION') || argAt(1).toUpperCase() !== 'LOAD') return false;
   const code = argAt(length - 1);

@@ -57,7 +57,7 @@ interface ConnectionState {
   unreportedDatabase?: number | undefined;
   previousCommand: string;
   watchedKeys?: KeySet | undefined;
-  transaction?: { readonly used: KeySet; readonly commands: Set<string> } | undefined;
+  transaction?: { readonly usedKeys: KeySet; readonly commands: Set<string> } | undefined;
 }
 
 interface RunningScript {
@@ -65,7 +65,7 @@ interface RunningScript {
   readonly sender: CommandSender;
   readonly declaresKeys: boolean;
   /** Undefined if another finding covers its keys. */
-  used: KeySet | undefined;
+  usedKeys: KeySet | undefined;
 }
 
 /** Follows the connections, transactions and scripts of one server, and reports what a cluster would not do alike. */
@@ -171,7 +171,7 @@ export class ServerTrafficAnalyzer {
       ...clusterViolationsOf(command, keys, this.allowsTaggedSortPatterns),
       ...atomicViolations,
     ])
-      this.reportIncident({ ...violation, sender, context: [previousCommand] });
+      this.reportIncident({ ...violation, sender, relatedCommands: [previousCommand] });
     connection.database = database;
     connection.previousCommand = name;
     if (!isScriptOrFunctionCall(name)) return;
@@ -180,20 +180,20 @@ export class ServerTrafficAnalyzer {
       command: normalizeCommandName(name),
       sender,
       declaresKeys: keys.length > 0,
-      used: usedKeys.spansSlots ? undefined : usedKeys,
+      usedKeys: usedKeys.spansSlots ? undefined : usedKeys,
     };
   }
 
   #followTransaction(connection: ConnectionState, name: string, keys: readonly ByteString[]): void {
     const { transaction, watchedKeys } = connection;
     if (name === 'MULTI')
-      connection.transaction = { used: new KeySet(), commands: new Set(watchedKeys && ['WATCH']) };
+      connection.transaction = { usedKeys: new KeySet(), commands: new Set(watchedKeys && ['WATCH']) };
     else if (name === 'EXEC' || name === 'DISCARD') {
       this.#judgeTransaction(connection);
       connection.transaction = undefined;
       connection.watchedKeys = undefined;
     } else if (transaction) {
-      transaction.used.add(keys);
+      transaction.usedKeys.add(keys);
       transaction.commands.add(name);
     } else if (name === 'WATCH') connection.watchedKeys = (watchedKeys ?? new KeySet()).add(keys);
     else if (name === 'UNWATCH') connection.watchedKeys = undefined;
@@ -201,10 +201,16 @@ export class ServerTrafficAnalyzer {
 
   #judgeTransaction({ transaction, watchedKeys, sender }: ConnectionState): void {
     if (!transaction) return;
-    const { used, commands } = transaction;
+    const { usedKeys: used, commands } = transaction;
     const keys = [...(watchedKeys?.keys ?? []), ...used.keys];
     if (used.spansSlots)
-      this.reportIncident({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
+      this.reportIncident({
+        rule: 'transaction',
+        command: 'MULTI',
+        keys,
+        sender,
+        relatedCommands: [...commands],
+      });
     else if (nameOfClientWithoutMulti(sender))
       this.reportIncident({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
     if (!used.spansSlots && watchedKeys && findCrossSlotKey(keys) !== undefined)
@@ -214,7 +220,7 @@ export class ServerTrafficAnalyzer {
   #addToScript(command: MonitorFeedCommand, keys: readonly ByteString[]): void {
     const script = this.#script;
     if (!script) return;
-    script.used?.add(keys);
+    script.usedKeys?.add(keys);
     for (const violation of [
       ...clusterViolationsOf(command, [], this.allowsTaggedSortPatterns),
       ...violationsInTransactionOrScript(command),
@@ -225,14 +231,14 @@ export class ServerTrafficAnalyzer {
         sender: script.sender,
       });
       // Say a script runs KEYS and deletes what it finds. Those keys are on its own node, so they get no second finding.
-      if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(violation.command) && !script.used?.spansSlots)
-        script.used = undefined;
+      if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(violation.command) && !script.usedKeys?.spansSlots)
+        script.usedKeys = undefined;
     }
   }
 
   #endScript(): void {
     if (!this.#script) return;
-    const { command, sender, declaresKeys, used } = this.#script;
+    const { command, sender, declaresKeys, usedKeys: used } = this.#script;
     this.#script = undefined;
     // Without a declared key, a client sends the script to any node.
     if (used && (declaresKeys ? used.spansSlots : used.keys.length > 0))
@@ -246,7 +252,7 @@ export class ServerTrafficAnalyzer {
  */
 function updateSender(connection: ConnectionState, command: MonitorFeedCommand): void {
   if (command.name !== 'CLIENT' && command.name !== 'HELLO') return;
-  const [option = '', value = ''] = sliceArgs(command, Math.max(command.length - 2, 1));
+  const [option = '', value = ''] = sliceArgs(command, Math.max(command.argCount - 2, 1));
   if (/^lib-name$/i.test(option)) connection.sender = { ...connection.sender, library: value };
   if (/^lib-ver$/i.test(option)) connection.sender = { ...connection.sender, version: value };
   if (!/^setname$/i.test(option)) return;

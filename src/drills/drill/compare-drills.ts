@@ -25,13 +25,13 @@ export type DrillComparisonRow = readonly [name: Text, earlier: Text, later: Tex
 export interface DrillComparison {
   /** The change for the user's programs if both drills had some, and otherwise for the test clients. */
   readonly verdict: Text;
-  readonly results: readonly DrillComparisonRow[];
+  readonly resultRows: readonly DrillComparisonRow[];
   /** The figures of the test clients, if those of the results are about the user's programs. */
-  readonly testClients: readonly DrillComparisonRow[];
+  readonly testClientRows: readonly DrillComparisonRow[];
   /** The server version, sizes and settings that differed. */
-  readonly differences: readonly DrillComparisonRow[];
+  readonly settingDifferences: readonly DrillComparisonRow[];
   /** Why there are no differences. */
-  readonly note: Text | undefined;
+  readonly whyNoDifferences: Text | undefined;
 }
 
 /**
@@ -100,7 +100,7 @@ export function compareDrills(earlier: DrillOutcome, later: DrillOutcome): Drill
     verdict: hasPrograms
       ? programsVerdict(earlier, later)
       : clientsVerdict(longestWaitMs(later.felt) - longestWaitMs(earlier.felt)),
-    results: [
+    resultRows: [
       row(text('Fault'), describeFault),
       ...(hasPrograms ? programRows : clientRows),
       row(text('Master afterwards'), ({ masterAfter }) =>
@@ -110,11 +110,11 @@ export function compareDrills(earlier: DrillOutcome, later: DrillOutcome): Drill
         ? [row(text('Remaining problem'), ({ trouble }) => trouble ?? text('none'))]
         : []),
     ],
-    testClients: hasPrograms ? clientRows : [],
-    differences: changedNames.map((name) =>
+    testClientRows: hasPrograms ? clientRows : [],
+    settingDifferences: changedNames.map((name) =>
       row(verbatim(name), ({ settings }) => verbatim((settings?.[name] ?? '–') || '""')),
     ),
-    note: changedNames.length === 0 ? note : undefined,
+    whyNoDifferences: changedNames.length === 0 ? note : undefined,
   };
 }
 

@@ -1,5 +1,5 @@
-import { FAULT_KINDS } from '../faults/faults';
-import { CLIENT_LINGER_DURATION_MS } from '../programs/work/dropped-writes';
+import { FAULT_DEFINITIONS } from '../faults/faults';
+import { CLIENT_LINGER_DURATION_MS } from '../programs/workloads/dropped-writes';
 import type { DrillPlan } from './plan-drill';
 
 /** A time by which a drill has to have its result. */
@@ -36,7 +36,10 @@ export function latestFaultEndTime(
   if (!deadline) return Number.POSITIVE_INFINITY;
   const { at, maxProgramOutageMs } = deadline;
   const safeEnd =
-    at - (fault && FAULT_KINDS[fault].hitsMachine ? MACHINE_RECOVERY_DURATION_MS : RECOVERY_DURATION_MS);
+    at -
+    (fault && FAULT_DEFINITIONS[fault].affectsWholeMachine
+      ? MACHINE_RECOVERY_DURATION_MS
+      : RECOVERY_DURATION_MS);
   if (maxProgramOutageMs === undefined) return safeEnd;
   return Math.max(
     safeEnd,
@@ -45,11 +48,11 @@ export function latestFaultEndTime(
 }
 
 /** How long a program gets from its first command until it works steadily. */
-const STEADY_WORK_TIMEOUT_MS = 20_000;
+const STEADY_WORKLOAD_TIMEOUT_MS = 20_000;
 
 /** The time for a failover, the longest default hold, and the recovery. */
 const DRILL_DURATION_MS = 60_000;
 
 /** When a run stops waiting for steady work. That wait takes no time that the drill itself may need. ms since 1970 */
-export const steadyWorkWaitEndTime = (deadline: DrillDeadline | undefined, now: number): number =>
-  Math.min(now + STEADY_WORK_TIMEOUT_MS, (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_DURATION_MS);
+export const steadyWorkloadDeadline = (deadline: DrillDeadline | undefined, now: number): number =>
+  Math.min(now + STEADY_WORKLOAD_TIMEOUT_MS, (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_DURATION_MS);

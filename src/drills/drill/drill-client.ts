@@ -17,14 +17,14 @@ import { dataNodes, findNodeAt, observedRole, sentinelNodes } from '../../core/m
 import { getOrCreate } from '../../core/model/util/collections';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
-import { NoRoute, withNetworkRoutesOnly } from '../../core/redis/dial';
-import { ConnectionLost, NoReply, type RedisReply } from '../../core/redis/reply';
+import { NoRouteError, withNetworkRoutesOnly } from '../../core/redis/dial';
+import { ConnectionLostError, NoReplyError, type RedisReply } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
 import { serverTargetOf } from '../../topologies/nodes/node-handle';
 import { isServerRequestError } from '../../topologies/nodes/server-errors';
 import { shardOfNode } from '../../topologies/nodes/shard-roles';
-import { FAULT_KINDS } from '../faults/faults';
+import { FAULT_DEFINITIONS } from '../faults/faults';
 import { countPerInterval } from './drill-result';
 
 const WRITE_INTERVAL_MS = 5;
@@ -78,7 +78,7 @@ export class DrillWriter {
   }
 
   /** Time since its first write was acknowledged, in ms. */
-  get writingMs(): number {
+  get msSinceFirstWrite(): number {
     return performance.now() - (this.#acknowledgedAt[0] ?? Number.POSITIVE_INFINITY);
   }
 
@@ -117,7 +117,7 @@ export class DrillWriter {
   }
 
   /** Errors of failed writes, the most frequent first. */
-  get refusals(): WriteError[] {
+  get writeErrors(): WriteError[] {
     return [...this.#errorCounts]
       .map(([words, times]) => ({ words, times }))
       .sort((a, b) => b.times - a.times);
@@ -172,7 +172,7 @@ export class DrillWriter {
     return new Promise((resolve, reject) => {
       promise
         .then(resolve, reject)
-        .finally(startTimeout(WRITE_TIMEOUT_MS, () => reject(new NoRoute('the master', []))));
+        .finally(startTimeout(WRITE_TIMEOUT_MS, () => reject(new NoRouteError('the master', []))));
     });
   }
 
@@ -214,12 +214,12 @@ export function createMasterLookup(
     case 'replication': {
       const shard = shardOfNode(topology, masterId);
       const candidates = shard?.master ? [shard.master, ...shard.replicas] : dataNodeList;
-      return () => firstAnswer(candidates, confirmMaster);
+      return () => firstReply(candidates, confirmMaster);
     }
     case 'sentinel': {
       const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', monitoredMasterName(topology)];
       return async () => {
-        const reportedMaster = await firstAnswer(sentinels, async (sentinel) => {
+        const reportedMaster = await firstReply(sentinels, async (sentinel) => {
           const address = await connections.run(sentinel, command, LOOKUP_TIMEOUT_MS);
           return Array.isArray(address)
             ? findNodeAt(topology, String(address[0]), Number(address[1]))
@@ -227,33 +227,35 @@ export function createMasterLookup(
         });
         // Sentinels may be out of date, so the node they name must confirm its role (redis.io, "Guidelines for Redis
         // clients with Sentinel").
-        return firstAnswer([reportedMaster], confirmMaster);
+        return firstReply([reportedMaster], confirmMaster);
       };
     }
     case 'cluster': {
       const slot = keySlot(key);
       return () =>
-        firstAnswer(dataNodeList.slice(0, MAX_QUERIED_NODES), async (node) => {
+        firstReply(dataNodeList.slice(0, MAX_QUERIED_NODES), async (node) => {
           const { peers } = parseClusterNodes(
             String(await connections.run(node, ['CLUSTER', 'NODES'], LOOKUP_TIMEOUT_MS)),
           );
           const owner = peers.find((peer) => includesSlot(peer.slots, slot));
-          return dataNodeList.find((n) => n.answer.kind === 'data' && n.answer.cluster?.myId === owner?.id);
+          return dataNodeList.find(
+            (n) => n.pollResult.kind === 'data' && n.pollResult.cluster?.myId === owner?.id,
+          );
         });
     }
   }
 }
 
 /** The first defined answer from any of the nodes. */
-function firstAnswer<T>(
+function firstReply<T>(
   nodes: readonly NodeSnapshot[],
   query: (node: NodeSnapshot) => Promise<T | undefined>,
 ): Promise<T> {
   return Promise.any(
     nodes.map(async (node) => {
-      const answer = await query(node);
-      if (answer === undefined) throw new Error('no node reports that it is master');
-      return answer;
+      const reply = await query(node);
+      if (reply === undefined) throw new Error('no node reports that it is master');
+      return reply;
     }),
   );
 }
@@ -302,11 +304,11 @@ const KEY_BATCH_SIZE = 1000;
  */
 async function disconnectWriters(master: NodeConnection): Promise<void> {
   // A server that refuses these commands may keep that one key until it expires.
-  const [list] = await master.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.batchReply);
+  const [list] = await master.runAllSettled([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.batchReply);
   const killCommands = (typeof list === 'string' ? parseClientList(list) : [])
     .filter(({ name, command }) => name === TOPOLOGY_LAB_CLIENT_NAME && command === 'psetex')
     .map(({ id }) => ['CLIENT', 'KILL', 'ID', id.slice(0, id.indexOf(' '))]);
-  if (killCommands.length > 0) await master.batch(killCommands, timeLimits.batchReply);
+  if (killCommands.length > 0) await master.runAllSettled(killCommands, timeLimits.batchReply);
 }
 
 /**
@@ -327,7 +329,7 @@ export async function verifyAndDeleteWrites(
       const count = Math.min(KEY_BATCH_SIZE, writer.acknowledgedCount - batchStart);
       const keys = Array.from({ length: count }, (_, i) => writer.keyAt(batchStart + i));
       const reads = keys.map((key) => ['GET', key]);
-      const values = await connection.runAll(reads, timeLimits.batchReply);
+      const values = await connection.runAllOrThrow(reads, timeLimits.batchReply);
       lostCount += values.filter((value, i) => value !== writer.valueAt(batchStart + i)).length;
       await connection.run(['DEL', ...keys], timeLimits.batchReply);
     }
@@ -378,13 +380,13 @@ export function describeClientError(error: unknown, fault: Fault): string {
     const serverError: unknown = error.errors.find(isServerRequestError);
     return serverError ? describeClientError(serverError, fault) : errorMessage(error);
   }
-  if (error instanceof ConnectionLost) return RESET_MESSAGE;
-  if (error instanceof NoReply) return TIMED_OUT_MESSAGE;
-  if (!(error instanceof NoRoute) || isTlsTrustError(error)) return errorMessage(error);
+  if (error instanceof ConnectionLostError) return RESET_MESSAGE;
+  if (error instanceof NoReplyError) return TIMED_OUT_MESSAGE;
+  if (!(error instanceof NoRouteError) || isTlsTrustError(error)) return errorMessage(error);
   const directAttempt = error.failedRoutes.findLast(
-    ({ route, how }) => route !== 'tunnel' && how !== 'unreachable',
+    ({ route, failureKind: how }) => route !== 'tunnel' && how !== 'unreachable',
   );
-  if (directAttempt) return directAttempt.how === 'refused' ? REFUSED_MESSAGE : RESET_MESSAGE;
+  if (directAttempt) return directAttempt.failureKind === 'refused' ? REFUSED_MESSAGE : RESET_MESSAGE;
   // Only the tunnel could tell more. Nothing listens on the port of a stopped container; other faults leave it silent.
-  return FAULT_KINDS[fault].stopsServer ? REFUSED_MESSAGE : TIMED_OUT_MESSAGE;
+  return FAULT_DEFINITIONS[fault].stopsServer ? REFUSED_MESSAGE : TIMED_OUT_MESSAGE;
 }

@@ -70,8 +70,8 @@ export class DrillClients {
     for (const { writer } of this.#writers) writer.start();
     for (const { master, writer } of this.#writers) {
       const hasWrittenEnough = async () =>
-        (writer.acknowledgedCount >= MIN_FIRST_WRITES && writer.writingMs >= PRE_FAULT_DURATION_MS) ||
-        new ConditionNotMet(writer.refusals[0]?.words ?? 'no write was acknowledged');
+        (writer.acknowledgedCount >= MIN_FIRST_WRITES && writer.msSinceFirstWrite >= PRE_FAULT_DURATION_MS) ||
+        new ConditionNotMet(writer.writeErrors[0]?.words ?? 'no write was acknowledged');
       await waitUntil(text('Writing to {0}', master.name), hasWrittenEnough, {
         signal,
         timeoutMs: FIRST_WRITES_TIMEOUT_MS,
@@ -102,7 +102,7 @@ export class DrillClients {
         const waits = writer.outagesSince(since);
         const writes = writer.writeCountsAround(since);
         const verification = await verifyAndDeleteWrites(writer, this.#connections, this.monitor.log);
-        const { acknowledgedCount, refusals } = writer;
+        const { acknowledgedCount, writeErrors: refusals } = writer;
         return {
           felt: {
             master: master.name,

@@ -1,5 +1,5 @@
 import type { DrillReport } from '../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import { type Text, text } from '../../core/model/text';
 import { type ActivityEventId, isTextOfAnyEvent } from '../../core/stored/event-texts';
 import { programSentenceSubject } from '../programs/program-impact';
@@ -8,7 +8,7 @@ import { programSentenceSubject } from '../programs/program-impact';
 export interface DrillPhase {
   readonly fromMs: number;
   readonly toMs: number;
-  readonly what: Text;
+  readonly label: Text;
 }
 
 type PhaseEnd = readonly [toMs: number, what: Text];
@@ -26,7 +26,7 @@ export function drillPhases(drill: DrillReport): DrillPhase[] {
   const { script, fault } = drill;
   if (!script) return faultPhases(drill);
   const { name, fromMs, tookMs } = script;
-  const scriptPhase = { fromMs, toMs: fromMs + tookMs, what: text('{0} runs', name) };
+  const scriptPhase = { fromMs, toMs: fromMs + tookMs, label: text('{0} runs', name) };
   return [scriptPhase, ...(fault === 'none' ? [] : faultPhases(drill))];
 }
 
@@ -43,23 +43,24 @@ function faultPhases(drill: DrillReport): DrillPhase[] {
   )
     return [
       ...toConsecutivePhases(failoverPhaseEnds(drill, masterAfter, endMs)),
-      { fromMs: lastedMs, toMs: lastedMs, what: FAULT_UNDONE_LABEL },
+      { fromMs: lastedMs, toMs: lastedMs, label: FAULT_UNDONE_LABEL },
     ];
-  const faultPhase = { fromMs: 0, toMs: lastedMs, what: text('The fault lasts') };
+  const faultPhase = { fromMs: 0, toMs: lastedMs, label: text('The fault lasts') };
   if (!longestOutage || endMs <= lastedMs) return [faultPhase];
   return [
     faultPhase,
-    { fromMs: Math.max(lastedMs, longestOutage.fromMs), toMs: endMs, what: CLIENTS_WAITING_LABEL },
+    { fromMs: Math.max(lastedMs, longestOutage.fromMs), toMs: endMs, label: CLIENTS_WAITING_LABEL },
   ];
 }
 
 /** Where the time went for a program. The test clients only tell when the new master was ready. */
-export function programPhases(drill: DrillReport, program: ProgramImpact): DrillPhase[] {
+export function programPhases(drill: DrillReport, program: ClientProgramImpact): DrillPhase[] {
   const { fromMs, silentMs, hung, outcome } = program;
   const phases = drillPhases(drill);
-  const faultUndonePhases = phases.filter(({ what }) => what === FAULT_UNDONE_LABEL);
+  const faultUndonePhases = phases.filter(({ label: what }) => what === FAULT_UNDONE_LABEL);
   const serverPhases = phases.filter(
-    ({ what }) => ![FAULT_UNDONE_LABEL, CLIENTS_FIND_MASTER_LABEL, CLIENTS_WAITING_LABEL].includes(what),
+    ({ label: what }) =>
+      ![FAULT_UNDONE_LABEL, CLIENTS_FIND_MASTER_LABEL, CLIENTS_WAITING_LABEL].includes(what),
   );
   const readyMs = Math.max(serverPhases.at(-1)?.toMs ?? 0, fromMs);
   const endMs = fromMs + silentMs;
@@ -71,7 +72,7 @@ export function programPhases(drill: DrillReport, program: ProgramImpact): Drill
       : hung
         ? text('{0} does not move to the new master', name)
         : text('{0} finds the new master', name);
-  return [...serverPhases, { fromMs: readyMs, toMs: endMs, what }, ...faultUndonePhases];
+  return [...serverPhases, { fromMs: readyMs, toMs: endMs, label: what }, ...faultUndonePhases];
 }
 
 /** Polling may see a step only after clients have recovered. Phases whose boundary is unknown are combined. */
@@ -104,7 +105,7 @@ function failoverPhaseEnds(
 }
 
 const toConsecutivePhases = (phaseEnds: readonly PhaseEnd[]): DrillPhase[] =>
-  phaseEnds.map(([toMs, what], i) => ({ fromMs: phaseEnds[i - 1]?.[0] ?? 0, toMs, what }));
+  phaseEnds.map(([toMs, what], i) => ({ fromMs: phaseEnds[i - 1]?.[0] ?? 0, toMs, label: what }));
 
 /** Counting starts this long before the fault, so that the report shows normal operation too. */
 export const PRE_FAULT_DURATION_MS = 1000;

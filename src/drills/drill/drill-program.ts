@@ -1,18 +1,18 @@
 import type { Application } from '../../core/application';
 import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
 import type { DrillReport } from '../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import { KNOWN_BLOCKING_COMMANDS } from '../../core/model/parse/command-flags';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { onlyMaster } from '../../core/model/topology';
-import { faultNamed } from '../faults/fault-names';
+import { parseFaultName } from '../faults/fault-names';
 import type { BackgroundProgram } from '../programs/child-program';
-import type { ForwardedAccess } from '../programs/forward-nodes';
+import type { ForwardedConnectionSettings } from '../programs/forward-nodes';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../programs/program-impact';
-import { type AddProgramRun, proposeDrill } from './drill';
-import type { DrillWork } from './run-drill';
+import { type ProgramRunAttacher, proposeDrill } from './drill';
+import type { DrillScope } from './run-drill';
 import { runningDrills, withDrillTracker } from './running-drills';
 import {
   baselineConnectionCountOf,
@@ -20,13 +20,13 @@ import {
   hasProgramConnected,
   readProgramBaseline,
   type StartingProgram,
-  waitForProgramToWork,
+  waitForProgramCommands,
 } from './with-programs/await-program';
 import { type ProgramConnectionHelp, withConnectionHint } from './with-programs/connection-hint';
 import type { DrillProgramSources, EndpointUnderDrill } from './with-programs/drill-observers';
 import { NonClusterClientDetector } from './with-programs/non-cluster-client-detector';
 import { withProgramRunState } from './with-programs/program-run';
-import { RequestLoad, type RequestLoadOptions } from './with-programs/request-load';
+import { HttpLoadGenerator, type HttpLoadOptions } from './with-programs/request-load';
 
 /** How long an offered URL may take to answer. Its server has said that it listens. */
 const OFFERED_URL_TIMEOUT_MS = 10_000;
@@ -36,27 +36,28 @@ export interface ProgramToDrill extends ProgramConnectionHelp {
   /** Starts the program with the addresses of `proxy`. @throws Failure */
   start(): Promise<BackgroundProgram>;
   /** The endpoint or forwarders that the program is told to connect to instead of the nodes, if any. */
-  readonly proxy: EndpointUnderDrill | ForwardedAccess | undefined;
+  readonly proxy: EndpointUnderDrill | ForwardedConnectionSettings | undefined;
   /** The title of the program's framework in the catalog, if the user has told us. */
-  readonly builtWith?: string | undefined;
+  readonly frameworkTitle?: string | undefined;
   /** The URL at which the program gets requests, if it is a web server. */
   readonly url: URL | undefined;
-  readonly requestOptions?: RequestLoadOptions;
+  readonly requestOptions?: HttpLoadOptions;
   /** How to give a URL, for a program that does nothing without one. */
   readonly urlAdvice: Text;
   /** Asks for a URL while a program without one is idle. Undefined: go on waiting. @param until withdraws the question */
   offerUrl?(until: AbortSignal): Promise<URL | undefined>;
   /** Called if the program does not get to work. @param isIdle false if it has exited, or cannot use a cluster */
-  noteUnusable?(isIdle: boolean): void;
+  onUnusable?(isIdle: boolean): void;
 }
 
-export type ProgramDrillWork = OperationContext & Pick<DrillWork, 'deadline' | 'watchMs' | 'isDisposable'>;
+export type ProgramDrillScope = OperationContext &
+  Pick<DrillScope, 'deadline' | 'watchAfterFailoverMs' | 'isTopologyDisposable'>;
 
 /** A program that works with a topology. No fault may begin before it is steady. */
 interface WorkingProgram extends StartingProgram {
   readonly programSources: DrillProgramSources;
   /** Waits for the program's last requests, and adds its state to a result. */
-  readonly addProgramRun: AddProgramRun;
+  readonly addProgramRun: ProgramRunAttacher;
 }
 
 /**
@@ -67,51 +68,51 @@ export async function withWorkingProgram<T>(
   app: Application,
   topology: TopologySnapshot,
   program: ProgramToDrill,
-  work: ProgramDrillWork,
+  scope: ProgramDrillScope,
   use: (program: WorkingProgram) => Promise<T>,
 ): Promise<T> {
-  const { command, start, proxy, url, urlAdvice, builtWith } = program;
+  const { command, start, proxy, url, urlAdvice, frameworkTitle: builtWith } = program;
   const isEndpoint = proxy && 'endpoint' in proxy;
   const traffic = isEndpoint ? proxy.endpoint.traffic : proxy?.forwarders.traffic;
   traffic?.forgetEndedPrograms(Date.now());
   const baseline = await readProgramBaseline({ monitor: app.monitor, topology, traffic });
-  throwIfCancelled(work.signal);
+  throwIfCancelled(scope.signal);
   const detector = new NonClusterClientDetector(app, topology, traffic);
   await detector.start();
-  const { exited, stop } = await start().catch((error: unknown) => {
+  const { exitSignal: exited, stop } = await start().catch((error: unknown) => {
     detector.stop();
     throw error;
   });
-  let requestLoad = url && new RequestLoad(url, program.requestOptions);
-  const waitForWork = async (): Promise<StartingProgram> => {
-    const workUntilExit = {
-      ...work,
-      signal: AbortSignal.any([work.signal, exited, detector.detectedSignal]),
+  let requestLoad = url && new HttpLoadGenerator(url, program.requestOptions);
+  const waitForCommands = async (): Promise<StartingProgram> => {
+    const scopeUntilExit = {
+      ...scope,
+      signal: AbortSignal.any([scope.signal, exited, detector.detectedSignal]),
     };
     if (!requestLoad) {
       const waitUnlessAborted = (ended: AbortSignal): Promise<StartingProgram> =>
-        waitForProgramToWork(baseline, urlAdvice, {
-          ...work,
-          signal: AbortSignal.any([workUntilExit.signal, ended]),
+        waitForProgramCommands(baseline, urlAdvice, {
+          ...scope,
+          signal: AbortSignal.any([scopeUntilExit.signal, ended]),
         });
-      const programOrUrl = await waitForWorkOrUrl(waitUnlessAborted, program);
+      const programOrUrl = await waitForCommandsOrUrl(waitUnlessAborted, program);
       if (!(programOrUrl instanceof URL)) return programOrUrl;
-      requestLoad = new RequestLoad(programOrUrl, program.requestOptions);
+      requestLoad = new HttpLoadGenerator(programOrUrl, program.requestOptions);
     }
     await requestLoad.start(
-      url ? firstCommandTimeoutMs(work.deadline) : OFFERED_URL_TIMEOUT_MS,
-      workUntilExit,
+      url ? firstCommandTimeoutMs(scope.deadline) : OFFERED_URL_TIMEOUT_MS,
+      scopeUntilExit,
     );
-    return waitForProgramToWork(
+    return waitForProgramCommands(
       baseline,
       text('Choose a URL that makes your program use Redis.'),
-      workUntilExit,
+      scopeUntilExit,
     );
   };
   let wasCanceled = false;
-  const addProgramRun: AddProgramRun = async (result) => {
-    wasCanceled = work.signal.aborted;
-    const earlyRecoverySignal = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
+  const addProgramRun: ProgramRunAttacher = async (result) => {
+    wasCanceled = scope.signal.aborted;
+    const earlyRecoverySignal = result.demotedEarly ? AbortSignal.any([scope.signal, exited]) : undefined;
     const { at, lastedMs } = result;
     const hasHung = lastedMs !== undefined && result.programs?.some(({ hung }) => hung);
     const requests = wasCanceled
@@ -119,7 +120,7 @@ export async function withWorkingProgram<T>(
       : await requestLoad?.finish(at, earlyRecoverySignal, hasHung ? at + lastedMs : undefined);
     const exitCode = exited.aborted ? Number(exited.reason) : undefined;
     const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
-    const withRequests = (impact: ProgramImpact): ProgramImpact =>
+    const withRequests = (impact: ClientProgramImpact): ClientProgramImpact =>
       requests?.endedLimited ? withRateLimitExcused(impact, requests.summary.longestOutageMs) : impact;
     const programs = result.programs?.map((impact) =>
       impact.command || baselineConnectionCountOf(baseline, impact) === 0
@@ -130,7 +131,7 @@ export async function withWorkingProgram<T>(
   };
   let unusableState: { readonly isIdle: boolean } | undefined;
   const explainExit = async (error: unknown): Promise<never> => {
-    if (work.signal.aborted) throw error;
+    if (scope.signal.aborted) throw error;
     const redirectionFailure = await detector.findFailure(command);
     unusableState = { isIdle: !redirectionFailure && !exited.aborted };
     if (redirectionFailure || !exited.aborted) throw redirectionFailure ?? error;
@@ -143,20 +144,25 @@ export async function withWorkingProgram<T>(
   try {
     const isConnected = async (): Promise<boolean> =>
       (await detector.findFailure(command)) !== undefined || hasProgramConnected(baseline);
-    const workStartPromise = waitForWork().catch(explainExit);
-    const startingProgram = await withConnectionHint(workStartPromise, program, isConnected, work.signal);
+    const firstCommandsPromise = waitForCommands().catch(explainExit);
+    const startingProgram = await withConnectionHint(
+      firstCommandsPromise,
+      program,
+      isConnected,
+      scope.signal,
+    );
     detector.onProgramWorking();
-    const steady = startingProgram.steady.catch(explainExit).finally(() => detector.stop());
+    const steady = startingProgram.masterOnceSteady.catch(explainExit).finally(() => detector.stop());
     // The promise may reject before `use` awaits it, or after `use` has failed for a reason of its own.
     steady.catch(() => {});
-    const programSources = isEndpoint ? { ...proxy, exited } : { traffic, exited };
-    const result = await use({ steady, addProgramRun, programSources });
+    const programSources = isEndpoint ? { ...proxy, exitSignal: exited } : { traffic, exitSignal: exited };
+    const result = await use({ masterOnceSteady: steady, addProgramRun, programSources });
     // A program that was given no time to come back cannot be judged.
     if (wasCanceled) throw new Cancelled();
     return result;
   } finally {
     // This comes before the program is stopped, which would look like an exit of its own.
-    if (unusableState) program.noteUnusable?.(unusableState.isIdle);
+    if (unusableState) program.onUnusable?.(unusableState.isIdle);
     detector.stop();
     requestLoad?.stop();
     await stop();
@@ -164,23 +170,23 @@ export async function withWorkingProgram<T>(
 }
 
 /** Waits for a program to work by itself, or for the user to give it a URL, and ends whichever is left. */
-async function waitForWorkOrUrl(
+async function waitForCommandsOrUrl(
   wait: (ended: AbortSignal) => Promise<StartingProgram>,
   { offerUrl }: ProgramToDrill,
 ): Promise<StartingProgram | URL> {
   const waitController = new AbortController();
   const offerController = new AbortController();
-  const workStartPromise = wait(waitController.signal);
-  if (!offerUrl) return workStartPromise;
+  const firstCommandsPromise = wait(waitController.signal);
+  if (!offerUrl) return firstCommandsPromise;
   const offeredUrl = offerUrl(offerController.signal).then<StartingProgram | URL>(
-    (url) => url ?? workStartPromise,
+    (url) => url ?? firstCommandsPromise,
   );
-  const programOrUrl = await Promise.race([workStartPromise, offeredUrl]).finally(() =>
+  const programOrUrl = await Promise.race([firstCommandsPromise, offeredUrl]).finally(() =>
     offerController.abort(),
   );
   if (programOrUrl instanceof URL) {
     waitController.abort();
-    await Promise.allSettled([workStartPromise.then(({ steady }) => steady)]);
+    await Promise.allSettled([firstCommandsPromise.then(({ masterOnceSteady: steady }) => steady)]);
   }
   return programOrUrl;
 }
@@ -198,52 +204,52 @@ export async function runDrillWithProgram(
   topology: TopologySnapshot,
   program: ProgramToDrill,
   { fault, holdMs, victim }: ProgramDrillOptions,
-  operation: ProgramDrillWork,
+  operation: ProgramDrillScope,
   report?: (line: Text) => void,
 ): Promise<DrillReport> {
   if (runningDrills.get(topology.id))
     throw new Failure(text('A failure drill on {0} is already running', topology.name), {
       remedies: ['retry'],
     });
-  const initialState = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
+  const initialState = { stage: 'starting', fault: parseFaultName(fault), command: program.command } as const;
   return runningDrills.track(topology.id, initialState, (tracker) => {
-    const work = withDrillTracker(tracker, operation);
+    const scope = withDrillTracker(tracker, operation);
     return withWorkingProgram(
       app,
       topology,
       program,
-      work,
-      async ({ steady, programSources, addProgramRun }) => {
+      scope,
+      async ({ masterOnceSteady: steady, programSources, addProgramRun }) => {
         // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
         const usedMaster = onlyMaster(topology) && program.proxy ? undefined : await steady;
         const node = victim ?? usedMaster;
         const proposal = await proposeDrill(
           app,
           topology,
-          { node, fault, holdMs, finish: addProgramRun },
+          { node, fault, holdMs, addProgramRun },
           programSources,
         );
-        const drillWork = { ...work, programStarted: steady };
-        return proposal.run(drillWork, report);
+        const drillScope = { ...scope, whenProgramSteady: steady };
+        return proposal.run(drillScope, report);
       },
     );
   });
 }
 
 /** Consumers and subscribers wait whether or not there are requests. */
-const needsNoRequest = (workLabel: string): boolean =>
-  /^[PS]?SUBSCRIBE\b/.test(workLabel) ||
-  KNOWN_BLOCKING_COMMANDS.has(workLabel.replace(/ .*/, '').toLowerCase());
+const needsNoRequest = (commandLabel: string): boolean =>
+  /^[PS]?SUBSCRIBE\b/.test(commandLabel) ||
+  KNOWN_BLOCKING_COMMANDS.has(commandLabel.replace(/ .*/, '').toLowerCase());
 
 /**
  * A server that turns our requests away has no reason to do their work, so its absence proves nothing. Errors, hangs and
  * lost writes still count.
  * @param outageMs for how long the requests were not answered
  */
-export function withRateLimitExcused(program: ProgramImpact, outageMs: number): ProgramImpact {
-  const { ending, missingWork = [], hasExited, hung, stuckLocks } = program;
+export function withRateLimitExcused(program: ClientProgramImpact, outageMs: number): ClientProgramImpact {
+  const { ending, missingWork: missingCommands = [], hasExited, hung, stuckLocks } = program;
   const hasOtherCause = ending === 'refused' || ending === 'silent' || hasExited || hung || stuckLocks;
-  if (hasOtherCause || missingWork.length === 0 || missingWork.some(needsNoRequest)) return program;
+  if (hasOtherCause || missingCommands.length === 0 || missingCommands.some(needsNoRequest)) return program;
   const silentMs = outageMs >= MIN_NOTICEABLE_OUTAGE_MS ? outageMs : 0;
   return {
     ...program,
@@ -252,6 +258,6 @@ export function withRateLimitExcused(program: ProgramImpact, outageMs: number): 
     missingWork: undefined,
     stoppedWork: undefined,
     changedWork: undefined,
-    limitedWork: missingWork,
+    limitedWork: missingCommands,
   };
 }

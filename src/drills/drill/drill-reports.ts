@@ -13,7 +13,7 @@ import type {
   DrillReport,
   HttpRequestReport,
 } from '../../core/model/observed/drill-report';
-import type { ProgramImpact, ProgramsReport } from '../../core/model/observed/program-impact';
+import type { ClientImpactReport, ClientProgramImpact } from '../../core/model/observed/program-impact';
 import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { adviceCodeLines, adviceForPrograms } from '../programs/advice/program-advice';
@@ -84,10 +84,10 @@ export function drillComparisonDocument(
 ): ReportDocument {
   const {
     verdict,
-    results,
-    testClients,
-    differences,
-    note: noDifferenceNote,
+    resultRows: results,
+    testClientRows: testClients,
+    settingDifferences: differences,
+    whyNoDifferences: noDifferenceNote,
   } = compareDrills(earlier, later);
   const head = ['', formatTimestamp(earlier.at), formatTimestamp(later.at)].map((label) =>
     text('{0}', label),
@@ -111,7 +111,7 @@ export function drillComparisonDocument(
 /** Reports what an event, such as a failover, meant for the user's programs. */
 export function programImpactDocument(
   topologyName: string,
-  { at, cause, shape, programs }: ProgramsReport,
+  { at, cause, shape, programs }: ClientImpactReport,
 ): ReportDocument {
   return {
     heading: topologyName,
@@ -133,16 +133,16 @@ function tableSection(
 }
 
 /** None if there is no advice. */
-function adviceSections(programs: readonly ProgramImpact[], shape: TopologyShape): ReportSection[] {
+function adviceSections(programs: readonly ClientProgramImpact[], shape: TopologyShape): ReportSection[] {
   const parts = adviceForPrograms(programs, shape).flatMap((advice): ReportPart[] => [
-    noteReportPart(advice.what),
+    noteReportPart(advice.message),
     { kind: 'commands', lines: adviceCodeLines(advice) },
   ]);
   return parts.length > 0 ? [{ title: text('What to change in your programs'), parts }] : [];
 }
 
 const programsSection = (
-  programs: readonly ProgramImpact[],
+  programs: readonly ClientProgramImpact[],
   requests?: HttpRequestReport,
 ): ReportSection => ({
   title: text('Your programs'),

@@ -2,7 +2,7 @@ import { formatCount, formatDuration } from '../../core/model/format';
 import type { DrillClientImpact, DrillOutcome } from '../../core/model/observed/drill-report';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
+import { FAULT_DEFINITIONS, faultTextsOf } from '../faults/faults';
 import { wasProgramActive } from '../programs/program-impact';
 import { PRE_FAULT_DURATION_MS } from './drill-phases';
 import { programHeadlineSentences } from './with-programs/program-run';
@@ -44,7 +44,7 @@ export const countFailedWrites = ({ felt }: DrillOutcome): number =>
 /** What happened to the node, as the start of a sentence. */
 export function describeFault(drill: DrillOutcome): Text {
   const { script, fault, victim } = drill;
-  const faultText = faultTextsOf(drill).done(victim.name);
+  const faultText = faultTextsOf(drill).describeInPastTense(victim.name);
   if (!script) return faultText;
   const { name, exitCode } = script;
   if (fault === 'none') return exitCode === 0 ? text('{0} was run', name) : text('{0} failed', name);
@@ -99,14 +99,14 @@ export const isDrillAboutPrograms = (drill: DrillOutcome): boolean =>
   hadObservedPrograms(drill) || drill.run !== undefined;
 
 /** Clients that lost writes were affected, even if they noticed nothing. */
-const hadSilentLoss = (impacts: readonly DrillClientImpact[]): boolean =>
+const hadUnnoticedLoss = (impacts: readonly DrillClientImpact[]): boolean =>
   longestWaitMs(impacts) === 0 && Boolean(countLostWrites({ felt: impacts }));
 
 /** Describes the impact on the drill's own clients, for a report that is about the user's programs. */
 export function describeTestClientsOutcome(impacts: readonly DrillClientImpact[]): Text {
   const waitMs = longestWaitMs(impacts);
   const lostCount = countLostWrites({ felt: impacts });
-  if (hadSilentLoss(impacts))
+  if (hadUnnoticedLoss(impacts))
     return text(
       'The test clients of the drill never had to wait, but lost {0} writes.',
       formatCount(lostCount ?? 0),
@@ -131,7 +131,7 @@ export function describeDrillOutcome(drill: DrillOutcome): Text {
   ];
   const outcomeWithPrograms = isDrillAboutPrograms(drill) && joinTexts(sentences, ' ');
   if (outcomeWithPrograms) return outcomeWithPrograms;
-  if (hadSilentLoss(felt))
+  if (hadUnnoticedLoss(felt))
     return text('{0}: clients never had to wait, but {1}.', describeFault(drill), describeLoss(felt));
   const waitMs = longestWaitMs(felt);
   const waitText =
@@ -145,7 +145,7 @@ export function describeDrillOutcome(drill: DrillOutcome): Text {
 export function drillVerdict(impacts: readonly DrillClientImpact[]): Text {
   const waitMs = longestWaitMs(impacts);
   const loss = impacts.every(({ lost }) => lost === 0) ? text('nothing was lost') : describeLoss(impacts);
-  if (hadSilentLoss(impacts)) return text('Clients never had to wait, but {0}', loss);
+  if (hadUnnoticedLoss(impacts)) return text('Clients never had to wait, but {0}', loss);
   if (waitMs === 0) return text('Clients were not affected, and {0}', loss);
   const worst = impacts.find(({ waits }) => waits.some(({ forMs }) => forMs === waitMs));
   return impacts.length > 1 && worst
@@ -187,7 +187,7 @@ export function drillLessons(drill: DrillOutcome): Text[] {
           ),
     );
   }
-  const { lesson, triggersSentinelFailover } = FAULT_KINDS[fault];
+  const { lesson, triggersSentinelFailover } = FAULT_DEFINITIONS[fault];
   if (lesson) lessonTexts.push(lesson);
   if (hadToWait && rescue.kind === 'none' && shape === 'replication' && triggersSentinelFailover)
     lessonTexts.push(

@@ -11,7 +11,7 @@ import { waitForPublishedPortsOrNotify } from '../../topologies/create/published
 import { sharedContainerWarnings } from '../../topologies/node-actions/node-consequences';
 import type { Proposal } from '../../topologies/proposal';
 import { runOperation } from '../../topologies/run-operation';
-import { faultNamed } from '../faults/fault-names';
+import { parseFaultName } from '../faults/fault-names';
 import { validateHoldMs } from '../faults/fault-options';
 import { faultTextsOf } from '../faults/faults';
 import { findBaselineDrill } from './compare-drills';
@@ -24,7 +24,7 @@ import {
 } from './drill-result';
 import type { DrillPlan } from './plan-drill';
 import { planDrillOrThrow } from './prepare-drill';
-import { type DrillWork, executeDrill } from './run-drill';
+import { type DrillScope, executeDrill } from './run-drill';
 import type { Runbook } from './runbook';
 import { runningDrills, withDrillTracker } from './running-drills';
 import type { DrillProgramSources } from './with-programs/drill-observers';
@@ -40,7 +40,7 @@ export const sharedContainerDrillWarnings = (monitor: Application['monitor'], vi
   );
 
 /** Adds the state of the program that was started for a drill to the drill's result. */
-export type AddProgramRun = <
+export type ProgramRunAttacher = <
   T extends Pick<DrillReport, 'at' | 'programs' | 'demotedEarly'> & { readonly lastedMs?: number },
 >(
   result: T,
@@ -51,17 +51,17 @@ export async function runDrill(
   app: Application,
   topology: TopologySnapshot,
   plan: DrillPlan,
-  work: DrillWork,
-  addProgramRun?: AddProgramRun,
+  scope: DrillScope,
+  addProgramRun?: ProgramRunAttacher,
 ): Promise<DrillReport> {
   const { monitor, activity } = app;
   const { victim } = plan;
   const title = text('Failure drill on {0}', plan.fault === 'none' ? topology.name : victim.name);
-  const result = await runOperation(app, topology, { progressTitle: title }, work, (lockedWork) =>
-    runTrackedDrill(monitor, topology.id, plan, lockedWork),
+  const result = await runOperation(app, topology, { progressTitle: title }, scope, (lockedScope) =>
+    runTrackedDrill(monitor, topology.id, plan, lockedScope),
   );
   await activity.whenIdle();
-  const observedEvents = drillEventsSince(activity.latest(topology.id, MAX_EVENTS), result.at);
+  const observedEvents = drillEventsSince(activity.latestEntries(topology.id, MAX_EVENTS), result.at);
   const events = [...result.events, ...observedEvents]
     .sort((a, b) => a.afterMs - b.afterMs)
     .slice(0, MAX_EVENTS);
@@ -75,7 +75,7 @@ export async function runDrill(
     nodes: plan.fault === 'none' ? [] : [victim.id],
     drill: report,
   });
-  await waitForPublishedPortsOrNotify(app, topology.id, work);
+  await waitForPublishedPortsOrNotify(app, topology.id, scope);
   return report;
 }
 
@@ -84,16 +84,16 @@ function runTrackedDrill(
   monitor: Application['monitor'],
   topologyId: string,
   { victim, fault, pausesInstead, holdMs }: DrillPlan,
-  work: DrillWork,
+  scope: DrillScope,
 ): Promise<DrillReport> {
   const initialState = { stage: 'preparing', fault, pausesInstead, victim: victim.name } as const;
   return runningDrills.track(topologyId, initialState, (tracker) => {
     const report = (statusLine: Text): void => {
-      tracker.update({ activity: statusLine });
-      work.report(statusLine);
+      tracker.update({ currentStep: statusLine });
+      scope.report(statusLine);
     };
-    const trackedWork = { ...withDrillTracker(tracker, work), report, show: tracker.update };
-    return executeDrill(monitor, topologyId, victim.id, fault, trackedWork, holdMs);
+    const trackedScope = { ...withDrillTracker(tracker, scope), report, updateRunningDrill: tracker.update };
+    return executeDrill(monitor, topologyId, victim.id, fault, trackedScope, holdMs);
   });
 }
 
@@ -105,7 +105,7 @@ export function compareWithEarlierDrill(
 ): ReportDocument {
   const earlierDrill = findBaselineDrill(
     report,
-    activity.latest(id, MAX_ACTIVITY_ENTRIES).flatMap(({ drill }) => drill ?? []),
+    activity.latestEntries(id, MAX_ACTIVITY_ENTRIES).flatMap(({ drill }) => drill ?? []),
   );
   return earlierDrill
     ? drillComparisonDocument(name, earlierDrill, report)
@@ -119,7 +119,7 @@ export interface DrillProposalRequest {
   readonly fault?: string | undefined;
   /** How long the user's programs get to come back, ms. */
   readonly holdMs?: number | undefined;
-  readonly finish?: AddProgramRun;
+  readonly addProgramRun?: ProgramRunAttacher;
   /** The name of the node in the confirmation question, if another node may be chosen later. */
   readonly victimName?: Text | undefined;
 }
@@ -133,7 +133,7 @@ export interface DrillProposalRequest {
 export async function proposeDrill(
   app: Application,
   topology: TopologySnapshot,
-  { node, fault, holdMs, finish, victimName }: DrillProposalRequest,
+  { node, fault, holdMs, addProgramRun: finish, victimName }: DrillProposalRequest,
   programSources?: DrillProgramSources,
   runbook?: Runbook,
 ): Promise<Proposal<DrillReport>> {
@@ -143,7 +143,7 @@ export async function proposeDrill(
     app.monitor,
     topology,
     victim,
-    runbook && fault === undefined ? 'none' : faultNamed(fault ?? 'kill'),
+    runbook && fault === undefined ? 'none' : parseFaultName(fault ?? 'kill'),
     validateHoldMs(holdMs),
   );
   return {
@@ -151,12 +151,12 @@ export async function proposeDrill(
     remarks: [
       ...(plan.fault === 'none' ? [] : sharedContainerDrillWarnings(app.monitor, victim)),
       ...plan.remarks,
-      plan.rescue.expect,
+      plan.expectedRecovery.expect,
       ...drillWarnings(plan, topology.name),
     ],
-    lines: runbook ? stepsWithScript(runbook, plan) : plan.steps,
-    run: (operation, report = operation.step) =>
-      runDrill(app, topology, plan, { ...operation, report, through: programSources, runbook }, finish),
+    stepLines: runbook ? stepsWithScript(runbook, plan) : plan.steps,
+    run: (operation, report = operation.reportStep) =>
+      runDrill(app, topology, plan, { ...operation, report, programSources, runbook }, finish),
   };
 }
 
@@ -171,14 +171,14 @@ const TYPICAL_TAKEOVER_DURATION_MS = 5000;
 
 /** Such as "Freeze demo-6381 for about 10 s?" */
 function drillQuestion(plan: DrillPlan, victim: TextArg = plan.victim.name): Text {
-  const { rescue, maxFaultMs } = plan;
+  const { expectedRecovery: rescue, maxFaultMs } = plan;
   const durationMs =
     rescue.kind === 'failover' ? rescue.silenceMs + TYPICAL_TAKEOVER_DURATION_MS : maxFaultMs;
-  return faultTextsOf(plan).question(victim, `${Math.round(durationMs / 1000)} s`);
+  return faultTextsOf(plan).confirmationQuestion(victim, `${Math.round(durationMs / 1000)} s`);
 }
 
 /** Who is affected, and why it may take longer than the question says. */
-const drillWarnings = ({ rescue, holdMs }: DrillPlan, topologyName: string): Text[] => [
+const drillWarnings = ({ expectedRecovery: rescue, holdMs }: DrillPlan, topologyName: string): Text[] => [
   text('This failure drill affects everyone who uses {0}.', topologyName),
   ...(rescue.kind === 'failover' && holdMs > 0
     ? [

@@ -23,8 +23,9 @@ const SHORT_SENTINEL_PERIODS = { 'INFO-PERIOD': '100', 'PUBLISH-PERIOD': '50' };
 
 /** Sentinels wait in case one of them has missed a failover. Once all have completed it, there is nothing to wait for. */
 const allSentinelsMonitor = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): boolean =>
-  sentinels.every(({ answer }) => {
-    const view = answer.kind === 'sentinel' && !answer.tilt ? answer.views[0] : undefined;
+  sentinels.every(({ pollResult }) => {
+    const view =
+      pollResult.kind === 'sentinel' && !pollResult.isInTilt ? pollResult.masterViews[0] : undefined;
     return view && !view.failoverState && isNodeAtAddress(master, view.masterIp, view.masterPort);
   });
 
@@ -75,7 +76,7 @@ export class EarlyMasterDemotion {
   }
 
   /** Gives the sentinel its usual periods back, because the topology of a failed run may be kept. Never rejects. */
-  async restorePeriods(): Promise<void> {
+  async restoreSentinelPeriods(): Promise<void> {
     if (!this.#changedSentinel) return;
     const { sentinel, originalPeriods } = this.#changedSentinel;
     this.#changedSentinel = undefined;

@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { assertActionPossible } from '../../core/model/conditions';
 import { requireTopologyExists } from '../../core/model/failure';
-import type { ProgramsReport } from '../../core/model/observed/program-impact';
+import type { ClientImpactReport } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -24,15 +24,15 @@ export async function runFailoverDrill(
   drilledEndpoint: EndpointUnderDrill,
   holdMs: number,
   operation: OperationContext & DrillTimeOptions,
-): Promise<ProgramsReport> {
+): Promise<ClientImpactReport> {
   const { traffic } = drilledEndpoint.endpoint;
-  const { signal, step, deadline, watchMs } = operation;
+  const { signal, reportStep: step, deadline, watchAfterFailoverMs: watchMs } = operation;
   const victim = toNodeRef(requireTopologyExists(topology.nodes.find(({ name }) => name === traffic.master)));
   assertActionPossible(topology, 'failOver');
   const keepClients =
-    (drilledEndpoint.oldConnections ?? drilledEndpoint.endpoint.oldConnectionsMode) === 'keep';
+    (drilledEndpoint.oldConnectionsMode ?? drilledEndpoint.endpoint.oldConnectionsMode) === 'keep';
   const plan = { victim, holdMs };
-  const options = { deadline, watchMs, exited: drilledEndpoint.exited };
+  const options = { deadline, watchAfterFailoverMs: watchMs, exitSignal: drilledEndpoint.exitSignal };
   const programs = new DrillProgramWatcher(
     new EndpointProgramsObserver(drilledEndpoint, plan),
     plan,

@@ -4,18 +4,18 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
-import { NoRoute } from '../../core/redis/dial';
-import { ConnectionLost, ServerError, withReplyTimeout } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { ConnectionLostError, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
-import { settleAll } from '../../topologies/nodes/wait';
-import { FAULT_KINDS, faultDisconnectsNode } from '../faults/faults';
+import { awaitAllThenThrow } from '../../topologies/nodes/wait';
+import { FAULT_DEFINITIONS, faultDisconnectsNode } from '../faults/faults';
 import { runBlockingScript } from '../faults/scripts';
 import { DrillClientConnections, WRITE_GAP_TOLERANCE_MS } from './drill-client';
 import type { DrillPlan } from './plan-drill';
 import { unresponsiveBeforeFaultHandler } from './read-drill-settings';
 
 /** A server that does not reply for this long is silent. A bad connection is only away for a second. */
-const SILENCE_TIMEOUT_MS = 500;
+const UNRESPONSIVE_TIMEOUT_MS = 500;
 
 const REPLY_TIMEOUT_MS = 5000;
 
@@ -42,7 +42,8 @@ export class FaultVerifier {
     this.#monitor = monitor;
     this.#plan = plan;
     this.#nodes = nodes.filter(
-      (node) => node.id === plan.victim.id || (plan.neighbors.includes(node.id) && observedRole(node)),
+      (node) =>
+        node.id === plan.victim.id || (plan.otherAffectedNodeIds.includes(node.id) && observedRole(node)),
     );
     this.#connections = new DrillClientConnections(monitor, !faultDisconnectsNode(plan.fault));
   }
@@ -57,9 +58,9 @@ export class FaultVerifier {
 
   /** Waits until the fault shows on every affected node. @throws Failure if it does not; Cancelled */
   async confirm(signal: AbortSignal): Promise<void> {
-    await settleAll(
+    await awaitAllThenThrow(
       this.#nodes.map(async (node) => {
-        const pollOptions = { timeoutMs: EFFECT_TIMEOUT_MS, everyMs: 50, signal };
+        const pollOptions = { timeoutMs: EFFECT_TIMEOUT_MS, intervalMs: 50, signal };
         const effect = await poll(
           () => this.#checkEffect(node),
           (result) => result === true,
@@ -76,7 +77,7 @@ export class FaultVerifier {
 
   /** @throws Failure if somebody else has ended the fault, which makes the outage look shorter than it would be */
   assertFaultStillActive(): void {
-    if (this.#returnedNode && !FAULT_KINDS[this.#plan.fault].endsByItself)
+    if (this.#returnedNode && !FAULT_DEFINITIONS[this.#plan.fault].endsByItself)
       throw inconclusiveFailure(
         text(
           'The drill proves nothing: {0} came back before the drill ended the fault',
@@ -90,9 +91,9 @@ export class FaultVerifier {
   }
 
   #checkEffect(node: NodeSnapshot): Promise<true | string> {
-    return FAULT_KINDS[this.#plan.fault].checkEffect({
+    return FAULT_DEFINITIONS[this.#plan.fault].checkEffect({
       checkExited: () => this.#checkExited(node),
-      checkSilent: () => this.#checkSilent(node),
+      checkUnresponsive: () => this.#checkUnresponsive(node),
       checkSlowedBy: (scriptMs) => this.#checkSlow(node, scriptMs),
       info: (section) => this.#queryInfo(node, section),
     });
@@ -100,21 +101,21 @@ export class FaultVerifier {
 
   async #checkExited(node: NodeSnapshot): Promise<true | string> {
     try {
-      const runId = (await this.#queryInfo(node, 'server', SILENCE_TIMEOUT_MS)).get('run_id');
+      const runId = (await this.#queryInfo(node, 'server', UNRESPONSIVE_TIMEOUT_MS)).get('run_id');
       return runId !== this.#runIds.get(node) || 'the same server process still replies';
     } catch (error) {
       // A reply that is merely late does not show that the process is gone.
-      const isGone = error instanceof NoRoute || error instanceof ConnectionLost;
+      const isGone = error instanceof NoRouteError || error instanceof ConnectionLostError;
       return isGone || errorMessage(error);
     }
   }
 
-  async #checkSilent(node: NodeSnapshot): Promise<true | string> {
+  async #checkUnresponsive(node: NodeSnapshot): Promise<true | string> {
     const pingAnswered = this.#connections.run(node, ['PING'], PENDING_PING_TIMEOUT_MS).then(
       () => true,
       (error: unknown) => error instanceof ServerError && error.code !== 'BUSY',
     );
-    if (await withReplyTimeout(SILENCE_TIMEOUT_MS, pingAnswered).catch(() => false))
+    if (await withReplyTimeout(UNRESPONSIVE_TIMEOUT_MS, pingAnswered).catch(() => false))
       return 'it still replies';
     void pingAnswered.then((isBack) => {
       if (isBack) this.#returnedNode = node;
@@ -135,7 +136,7 @@ export class FaultVerifier {
     const script = runBlockingScript(this.#monitor, this.#plan.victim, scriptMs).finally(() => {
       isOver = true;
     });
-    await settleAll([script, measure()]);
+    await awaitAllThenThrow([script, measure()]);
     return longestMs >= WRITE_GAP_TOLERANCE_MS || `it replies within ${Math.ceil(longestMs)} ms`;
   }
 

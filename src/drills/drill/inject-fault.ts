@@ -7,15 +7,15 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
+import type { OperationScope } from '../../topologies/nodes/operation-scope';
 import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
-import type { Work } from '../../topologies/nodes/task';
 import {
   planSettingChanges,
   recordSettingsBeforeRestart,
   recordTemporaryChanges,
   type TemporaryChangesHandle,
 } from '../../topologies/temporary-changes/note-changes';
-import { FAULT_KINDS, faultDisconnectsNode } from '../faults/faults';
+import { FAULT_DEFINITIONS, faultDisconnectsNode } from '../faults/faults';
 import { createVictimControl } from '../faults/victim';
 import type { DrillPlan } from './plan-drill';
 import { unresponsiveBeforeFaultHandler } from './read-drill-settings';
@@ -24,7 +24,7 @@ import { unresponsiveBeforeFaultHandler } from './read-drill-settings';
 export async function createDrillRecord(
   monitor: NodeProvisioner,
   target: NodeSnapshot,
-  { fault, persistence, neighbors, pausesInstead }: DrillPlan,
+  { fault, persistence, otherAffectedNodeIds: neighbors, pausesInstead }: DrillPlan,
   keyPrefixes: readonly string[],
 ): Promise<DrillRecord> {
   const node = target.id;
@@ -44,7 +44,7 @@ export async function createDrillRecord(
     keys: keyPrefixes,
     pausesInstead,
   };
-  if (!FAULT_KINDS[fault].limitsProcesses) return record;
+  if (!FAULT_DEFINITIONS[fault].limitsProcesses) return record;
   return { ...record, processLimit: await readProcessLimit(await monitor.connect(), container) };
 }
 
@@ -54,9 +54,9 @@ export async function recordSettingsBeforeFault(
   target: NodeSnapshot,
   { fault }: DrillPlan,
 ): Promise<TemporaryChangesHandle> {
-  const { stopsServer, settings = {} } = FAULT_KINDS[fault];
+  const { stopsServer, temporarySettings: settings = {} } = FAULT_DEFINITIONS[fault];
   // Sentinels save their settings themselves.
-  if (stopsServer && target.intended !== 'sentinel')
+  if (stopsServer && target.intendedRole !== 'sentinel')
     return recordSettingsBeforeRestart(monitor, target).catch(unresponsiveBeforeFaultHandler(target.name));
   const server = { name: target.name, connection: await monitor.connectionTo(target.id) };
   // A value that the server does not report could not be set back.
@@ -76,17 +76,17 @@ export async function recordSettingsBeforeFault(
  * @throws Failure
  */
 export async function beginFault(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   record: DrillRecord,
   plan: DrillPlan,
   onEndedEarly?: (remark: Text) => void,
 ): Promise<readonly Text[]> {
   const remarks: Text[] = [];
   const reportEarlyEnd = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
-  const victim = createVictimControl(work, record, remarks);
-  const { settings } = FAULT_KINDS[record.fault];
+  const victim = createVictimControl(scope, record, remarks);
+  const { temporarySettings: settings } = FAULT_DEFINITIONS[record.fault];
   if (settings) await victim.configure(settings);
-  await FAULT_KINDS[record.fault].begin?.(victim, record, {
+  await FAULT_DEFINITIONS[record.fault].begin?.(victim, record, {
     maxFaultMs: plan.maxFaultMs,
     onEndedEarly: reportEarlyEnd,
   });
@@ -100,12 +100,14 @@ export async function beginFault(
  * @throws Failure, LockLostFailure, NoRoute, NoReply, ServerError
  */
 export function continueFault(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   record: DrillRecord,
   { beforeMs: previousLastedMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
 ): Promise<void> {
-  const victim = createVictimControl(work, record);
-  return FAULT_KINDS[record.fault].sustain?.(victim, previousLastedMs, lastedMs) ?? victim.wait();
+  const victim = createVictimControl(scope, record);
+  return (
+    FAULT_DEFINITIONS[record.fault].sustain?.(victim, previousLastedMs, lastedMs) ?? victim.waitBriefly()
+  );
 }
 
 /**
@@ -113,8 +115,11 @@ export function continueFault(
  * @returns a remark if a replica had to become master first
  * @throws Failure
  */
-export async function endFault(work: Work<NodeProvisioner>, record: DrillRecord): Promise<readonly Text[]> {
+export async function endFault(
+  scope: OperationScope<NodeProvisioner>,
+  record: DrillRecord,
+): Promise<readonly Text[]> {
   const remarks: Text[] = [];
-  await FAULT_KINDS[record.fault].end?.(createVictimControl(work, record, remarks), record);
+  await FAULT_DEFINITIONS[record.fault].end?.(createVictimControl(scope, record, remarks), record);
   return remarks;
 }

@@ -16,7 +16,7 @@ import { findBestSuccessor } from '../../topologies/failover/plan-failover';
 import { failureDetectionMs } from '../../topologies/nodes/master-status';
 import { shardOfNode } from '../../topologies/nodes/shard-roles';
 import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
-import { FAULT_KINDS, faultDisconnectsNode, faultTextsOf } from '../faults/faults';
+import { FAULT_DEFINITIONS, faultDisconnectsNode, faultTextsOf } from '../faults/faults';
 import { runningNodesOnSameMachine } from '../faults/requirements';
 
 /** What a drill will do: cause one fault while clients write. */
@@ -25,19 +25,19 @@ export interface DrillPlan {
   readonly fault: Fault;
   readonly victim: NodeRef;
   /** Ids of the other nodes that the fault affects. */
-  readonly neighbors: readonly string[];
+  readonly otherAffectedNodeIds: readonly string[];
   /** How the affected node keeps its data, according to its server. */
   readonly persistence: Persistence;
   /** The masters that clients write to, starting with the one the fault affects. */
   readonly mastersToWrite: readonly NodeRef[];
-  readonly rescue: ExpectedRecovery;
+  readonly expectedRecovery: ExpectedRecovery;
   /** The fault ends after this time even if clients still cannot write, ms. */
   readonly maxFaultMs: number;
   /** How long the user's programs get to come back, ms. If a replica has taken over, the fault lasts for them. */
   readonly holdMs: number;
   /** A node that shares its network with the others cannot be disconnected alone. Paused, it is just as silent. */
   readonly pausesInstead: boolean;
-  /** The facts that the user should know beforehand. They are also part of what `rescue` expects. */
+  /** The facts that the user should know beforehand. They are also part of what `expectedRecovery` expects. */
   readonly remarks: readonly Text[];
   readonly steps: readonly Text[];
 }
@@ -56,7 +56,7 @@ const TAKEOVER_TIMEOUT_MS = 20_000;
 /** The faults that are possible on a node; its container must be running. */
 export function possibleFaults(node: NodeSnapshot, topology: TopologySnapshot): readonly Fault[] {
   if (!containerCapabilities(node).includes('pausable')) return [];
-  return FAULTS.filter((fault) => !FAULT_KINDS[fault].whyImpossible?.(node, topology));
+  return FAULTS.filter((fault) => !FAULT_DEFINITIONS[fault].whyImpossible?.(node, topology));
 }
 
 /**
@@ -73,7 +73,7 @@ export function planDrill(
   holdMs = DEFAULT_HOLD_DURATION_MS,
 ): DrillPlan | Text {
   if (possibleFaults(node, snapshot).length === 0) return text('{0} is not running', node.name);
-  const faultKind = FAULT_KINDS[fault];
+  const faultKind = FAULT_DEFINITIONS[fault];
   const obstacle = faultKind.whyImpossible?.(node, snapshot);
   if (obstacle) return obstacle;
   if (openSlots(snapshot).length > 0)
@@ -87,7 +87,7 @@ export function planDrill(
   if (objection) return objection;
   const outage = whyClientsCannotWrite(snapshot);
   if (outage) return outage;
-  const neighbors = faultKind.hitsMachine ? runningNodesOnSameMachine(node, snapshot.nodes) : [];
+  const neighbors = faultKind.affectsWholeMachine ? runningNodesOnSameMachine(node, snapshot.nodes) : [];
   // Clients notice the loss of a master most.
   const mainVictim = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
   // A script may concern any master.
@@ -116,10 +116,10 @@ export function planDrill(
     shape: snapshot.shape,
     fault,
     victim: toNodeRef(node),
-    neighbors: neighbors.map(({ id }) => id),
+    otherAffectedNodeIds: neighbors.map(({ id }) => id),
     persistence,
     mastersToWrite: mastersToWrite.map(toNodeRef),
-    rescue: { ...recovery, expect: expectation },
+    expectedRecovery: { ...recovery, expect: expectation },
     maxFaultMs,
     holdMs,
     pausesInstead,
@@ -137,9 +137,9 @@ const pausedInsteadRemark = ({ name }: NodeSnapshot): Text =>
 /** The memory that the keys of one client take in two minutes, at 200 keys a second. */
 const DRILL_KEYS_BYTES = 4 * 1024 * 1024;
 
-function memoryLimitRemarks({ name, answer }: NodeSnapshot): Text[] {
-  if (answer.kind !== 'data') return [];
-  const { maxMemory, usedMemory } = answer.server;
+function memoryLimitRemarks({ name, pollResult }: NodeSnapshot): Text[] {
+  if (pollResult.kind !== 'data') return [];
+  const { maxMemory, usedMemory } = pollResult.server;
   if (maxMemory === 0 || usedMemory === undefined || maxMemory - usedMemory >= DRILL_KEYS_BYTES) return [];
   return [
     text(
@@ -153,7 +153,7 @@ function memoryLimitRemarks({ name, answer }: NodeSnapshot): Text[] {
 const withNodesDown = (downNodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): TopologySnapshot => ({
   ...snapshot,
   nodes: snapshot.nodes.map((node) =>
-    downNodes.includes(node) ? { ...node, answer: { kind: 'notRunning', since: 0 } } : node,
+    downNodes.includes(node) ? { ...node, pollResult: { kind: 'notRunning', since: 0 } } : node,
   ),
 });
 
@@ -161,8 +161,10 @@ const withNodesDown = (downNodes: readonly NodeSnapshot[], snapshot: TopologySna
 function hasTheOnlyCopy(snapshot: TopologySnapshot, node: NodeSnapshot): boolean {
   if (observedRole(node) !== 'master') return false;
   return !shardOfNode(snapshot, node.id)?.replicas.some(
-    ({ answer }) =>
-      answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up',
+    ({ pollResult }) =>
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'replica' &&
+      pollResult.replication.linkStatus === 'up',
   );
 }
 
@@ -191,11 +193,11 @@ function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeS
 }
 
 function describeSteps(plan: Omit<DrillPlan, 'steps'>): Text[] {
-  const { fault, victim, mastersToWrite, rescue: recovery, maxFaultMs, holdMs } = plan;
-  const { begin, end } = faultTextsOf(plan);
+  const { fault, victim, mastersToWrite, expectedRecovery: recovery, maxFaultMs, holdMs } = plan;
+  const { describeBeginStep: begin, describeEndStep: end } = faultTextsOf(plan);
   const names = joinNames(mastersToWrite);
   const limit = formatDuration(maxFaultMs);
-  const whenRecovered = FAULT_KINDS[fault].keepsServing
+  const whenRecovered = FAULT_DEFINITIONS[fault].keepsServing
     ? text('as soon as a replica has taken over, after {0} at the latest', limit)
     : text('as soon as clients can write again, after {0} at the latest', limit);
   const endCondition = recovery.kind === 'failover' ? whenRecovered : text('after {0}', limit);
@@ -238,13 +240,13 @@ export function expectedRecoveryOf(
   const why = whyNoTakeover(snapshot, node);
   if (why) return { kind: 'none', expect: text('No replica takes over: {0}.', why) };
   const defaultMs = DEFAULT_DETECTION_TIMEOUT_MS[snapshot.shape === 'cluster' ? 'cluster' : 'sentinel'];
-  const silenceMs = nodeTimeoutMs ?? failureDetectionMs(snapshot) ?? defaultMs;
+  const failureDetectionDelayMs = nodeTimeoutMs ?? failureDetectionMs(snapshot) ?? defaultMs;
   const expectation = text(
     'Once {0} has not responded for {1}, a replica should take over within a few seconds.',
     node.name,
-    formatDuration(silenceMs),
+    formatDuration(failureDetectionDelayMs),
   );
-  return { kind: 'failover', expect: expectation, silenceMs };
+  return { kind: 'failover', expect: expectation, silenceMs: failureDetectionDelayMs };
 }
 
 function whyNoTakeover(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
@@ -254,7 +256,7 @@ function whyNoTakeover(snapshot: TopologySnapshot, master: NodeSnapshot): Text |
     return text('{0} has no replica that could take over', master.name);
   if (snapshot.shape === 'sentinel') {
     const { sentinels } = topologyStructure(snapshot);
-    const verdicts = allSentinelViews(snapshot).map(({ view }) => view.quorumVerdict);
+    const verdicts = allSentinelViews(snapshot).map(({ view }) => view.ckquorumReply);
     return isMajority(verdicts.length, sentinels.length) &&
       verdicts.some((verdict) => verdict.startsWith('OK'))
       ? undefined

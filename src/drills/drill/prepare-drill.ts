@@ -8,9 +8,9 @@ import { observedRole, requireContainer } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readPersistence } from '../../topologies/nodes/persistence';
-import { assertPartitionPossible } from '../../topologies/partition/cut';
+import { assertPartitionPossible } from '../../topologies/partition/cut-off-nodes';
 import { planPartition } from '../../topologies/partition/plan-partition';
-import { FAULT_KINDS } from '../faults/faults';
+import { FAULT_DEFINITIONS } from '../faults/faults';
 import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
 import { readNodeSettings } from './read-drill-settings';
 
@@ -24,7 +24,7 @@ export async function planDrillOrThrow(
 ): Promise<DrillPlan> {
   if (fault === 'partition')
     await assertPartitionPossible(
-      { monitor, operation: { signal: NEVER_ABORTED, step() {} } },
+      { monitor, operation: { signal: NEVER_ABORTED, reportStep() {} } },
       planPartition(topology, [node.id]),
     );
   const persistence = await readPersistence(monitor, { node, topology });
@@ -37,7 +37,7 @@ export async function planDrillOrThrow(
     throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan), {
       next: adviceAfterRefusal(topology),
     });
-  if (FAULT_KINDS[fault].stopsServer)
+  if (FAULT_DEFINITIONS[fault].stopsServer)
     assertNotAutoRemoved(await inspectContainer(await monitor.connect(), requireContainer(node).id));
   return plan;
 }

@@ -44,13 +44,13 @@ export async function readSettingsForDrillComparison(
   master: NamedNode,
 ): Promise<DrillSettings> {
   const shard = shardOfNode(topology, master.id);
-  const answer = shard?.master?.answer;
+  const pollResult = shard?.master?.pollResult;
   const sentinels = topology.nodes.filter((node) => observedRole(node) === 'sentinel');
   const views = await Promise.all(
     sentinels.map(async ({ id, name }) => {
       const connection = await monitor.connectionTo(id);
       const [reply] = await connection
-        .batch([['SENTINEL', 'MASTER', monitoredMasterName(topology)]])
+        .runAllSettled([['SENTINEL', 'MASTER', monitoredMasterName(topology)]])
         .catch(unresponsiveBeforeFaultHandler(name));
       return flatReplyToMap(reply);
     }),
@@ -58,7 +58,9 @@ export async function readSettingsForDrillComparison(
   const valuesOf = (name: string): string =>
     [...new Set(views.flatMap((view) => view?.get(name) ?? []))].sort().join(', ');
   return {
-    ...(answer?.kind === 'data' && { version: `${answer.server.product} ${answer.server.version}` }),
+    ...(pollResult?.kind === 'data' && {
+      version: `${pollResult.server.product} ${pollResult.server.version}`,
+    }),
     masters: String(topologyStructure(topology).shards.length),
     replicas: String(shard?.replicas.filter(observedRole).length ?? 0),
     sentinels: String(sentinels.length),

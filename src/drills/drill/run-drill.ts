@@ -27,7 +27,7 @@ import {
   describeUndoProblems,
   type NodeUndoResult,
 } from '../../topologies/temporary-changes/undo-changes';
-import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
+import { FAULT_DEFINITIONS, faultTextsOf } from '../faults/faults';
 import { DrillClients } from './drill-clients';
 import { EarlyMasterDemotion } from './early-demotion';
 import { FaultVerifier } from './fault-verifier';
@@ -47,18 +47,18 @@ import { createDrillProgramWatcher, type DrillProgramSources } from './with-prog
 import type { DrillProgramWatcher, DrillTimeOptions } from './with-programs/drill-programs';
 
 /** A drill also reports several times a second how its clients are doing. */
-export interface DrillWork extends OperationContext, DrillTimeOptions {
+export interface DrillScope extends OperationContext, DrillTimeOptions {
   report(line: Text): void;
   /** The forwarder or endpoint. Programs that pass through it are judged by their commands and replies. */
-  readonly through?: DrillProgramSources | undefined;
+  readonly programSources?: DrillProgramSources | undefined;
   /** Resolves when a program that is still starting works steadily. The drill prepares itself meanwhile. */
-  readonly programStarted?: Promise<unknown>;
+  readonly whenProgramSteady?: Promise<unknown>;
   /** Set if the topology was created for this drill, and has no other users. */
-  readonly isDisposable?: boolean;
+  readonly isTopologyDisposable?: boolean;
   /** Run once the fault has taken effect. The fault lasts at least until it has ended. */
   readonly runbook?: Runbook | undefined;
   /** Tells dashboards the drill's stage, and which nodes the programs use. */
-  readonly show?: (changes: Partial<RunningDrill>) => void;
+  readonly updateRunningDrill?: (changes: Partial<RunningDrill>) => void;
 }
 
 /** Clients count as recovered after this long without an interruption. */
@@ -82,7 +82,7 @@ export async function executeDrill(
   topologyId: string,
   nodeId: string,
   fault: Fault,
-  work: DrillWork,
+  scope: DrillScope,
   holdMs?: number,
 ): Promise<DrillReport> {
   const topology = await monitor.queryNodes(topologyId);
@@ -90,14 +90,14 @@ export async function executeDrill(
   if (!topology || !node) throw new Failure(text('This node no longer exists.'));
   const plan = await planDrillOrThrow(monitor, topology, node, fault, holdMs);
   const engine = await monitor.connect();
-  const clients = new DrillClients(monitor, topology, plan, work.runbook !== undefined);
-  const programWatcher = createDrillProgramWatcher(monitor, topology, plan, work.through, work);
+  const clients = new DrillClients(monitor, topology, plan, scope.runbook !== undefined);
+  const programWatcher = createDrillProgramWatcher(monitor, topology, plan, scope.programSources, scope);
   const verifier = new FaultVerifier(monitor, topology, plan);
-  const { keepsServing = false } = FAULT_KINDS[fault];
+  const { keepsServing = false } = FAULT_DEFINITIONS[fault];
   // A test client that is still on the old master would lose fewer writes than in real life.
   const demotion =
-    !keepsServing && work.isDisposable && work.through && 'endpoint' in work.through
-      ? new EarlyMasterDemotion(monitor, work.through.endpoint.traffic, plan.victim)
+    !keepsServing && scope.isTopologyDisposable && scope.programSources && 'endpoint' in scope.programSources
+      ? new EarlyMasterDemotion(monitor, scope.programSources.endpoint.traffic, plan.victim)
       : undefined;
   const settings = await readSettingsForDrillComparison(monitor, topology, plan.mastersToWrite[0] ?? node);
   const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverRemark(topology)] : [])];
@@ -121,35 +121,35 @@ export async function executeDrill(
     clients,
     programs: programWatcher,
     verifier,
-    work,
+    scope,
   };
   const positionsTimer = setInterval(
-    () => work.show?.({ programs: programWatcher.positions() }),
+    () => scope.updateRunningDrill?.({ programs: programWatcher.nodeUsage() }),
     POSITIONS_INTERVAL_MS,
   );
   let isStillBroken = false;
   try {
-    work.show?.({ stage: 'preparing' });
+    scope.updateRunningDrill?.({ stage: 'preparing' });
     await verifier.open();
-    work.step(text('Writing to {0}', plan.mastersToWrite.map((ref) => ref.name).join(', ')));
+    scope.reportStep(text('Writing to {0}', plan.mastersToWrite.map((ref) => ref.name).join(', ')));
     await programWatcher.start();
-    await clients.start(work.signal);
-    await work.programStarted;
-    await Promise.all([programWatcher.waitUntilWorking(work.signal), demotion?.prepare(topology)]);
+    await clients.start(scope.signal);
+    await scope.whenProgramSteady;
+    await Promise.all([programWatcher.waitUntilWorking(scope.signal), demotion?.prepare(topology)]);
     const { at, from, lastedMs, events, haveProgramsMoved, earlyEndRemark, script, undoResults } =
       await breakNode(context);
     remarks.push(...undoResults.flatMap(describeLostSettings), ...describeUndoProblems(undoResults));
     if (earlyEndRemark) remarks.push(earlyEndRemark);
-    work.show?.({ stage: 'recovery' });
-    work.step(text('Waiting for {0} to recover', topology.name));
+    scope.updateRunningDrill?.({ stage: 'recovery' });
+    scope.reportStep(text('Waiting for {0} to recover', topology.name));
     const needsStablePeriod = keepsServing || script !== undefined;
     const recovery = waitForRecovery(context, haveProgramsMoved ? demotion : undefined, needsStablePeriod);
-    const { trouble, health } = await recovery.finally(() => demotion?.restorePeriods());
+    const { trouble, health } = await recovery.finally(() => demotion?.restoreSentinelPeriods());
     if (demotion?.remark) remarks.push(demotion.remark);
-    const impactsFor = await programWatcher.waitForProgramsAndJudge(at, work);
-    work.show?.({ stage: 'checking' });
-    work.step(text('Checking the written keys'));
-    const { shape, victim, rescue, pausesInstead } = plan;
+    const impactsFor = await programWatcher.waitForProgramsAndJudge(at, scope);
+    scope.updateRunningDrill?.({ stage: 'checking' });
+    scope.reportStep(text('Checking the written keys'));
+    const { shape, victim, expectedRecovery: rescue, pausesInstead } = plan;
     const result = {
       shape,
       fault,
@@ -161,7 +161,7 @@ export async function executeDrill(
       trouble,
     };
     const impacts = impactsFor(result.felt);
-    if (work.deadline && impacts.some(({ cutShort }) => cutShort))
+    if (scope.deadline && impacts.some(({ cutShort }) => cutShort))
       remarks.push(
         text(
           'The wait for your programs was cut short by the time limit. To see whether they recover, give the drill more time.',
@@ -178,7 +178,7 @@ export async function executeDrill(
       ...(demotion?.remark && { demotedEarly: true }),
     };
   } catch (error) {
-    isStillBroken = error instanceof StillBrokenFailure;
+    isStillBroken = error instanceof FaultNotUndoneFailure;
     throw error;
   } finally {
     clearInterval(positionsTimer);
@@ -203,21 +203,21 @@ interface DrillContext {
   readonly clients: DrillClients;
   readonly programs: DrillProgramWatcher;
   readonly verifier: FaultVerifier;
-  readonly work: DrillWork;
+  readonly scope: DrillScope;
 }
 
 /** Whether a node that was a replica of the victim is a master now. */
 async function isVictimReplaced({ monitor, topology: before, plan }: DrillContext): Promise<boolean> {
   const replicaIds = shardOfNode(before, plan.victim.id)?.replicas.map(({ id }) => id) ?? [];
-  const { nodes } = await monitor.query(before.id);
+  const { nodes } = await monitor.queryNodesOrThrow(before.id);
   return nodes.some((node) => replicaIds.includes(node.id) && observedRole(node) === 'master');
 }
 
 /** Breaks the node until the test clients can write again and programs have moved, or for the planned maximum. */
 async function breakNode(context: DrillContext) {
-  const { monitor, record, plan, clients, programs, verifier, work } = context;
-  const { begin, end } = faultTextsOf(plan);
-  const { endsByItself, keepsServing } = FAULT_KINDS[plan.fault];
+  const { monitor, record, plan, clients, programs, verifier, scope } = context;
+  const { describeBeginStep: begin, describeEndStep: end } = faultTextsOf(plan);
+  const { endsByItself, keepsServing } = FAULT_DEFINITIONS[plan.fault];
   await programs.beforeFault();
   const at = Date.now();
   const startedAt = performance.now();
@@ -232,30 +232,32 @@ async function breakNode(context: DrillContext) {
   let script: DrillScriptRun | undefined;
   let isEnding = false;
   const onFaultEndedEarly = (remark: Text): void => {
-    if (!isEnding && plan.rescue.kind === 'failover') earlyEndRemark = remark;
+    if (!isEnding && plan.expectedRecovery.kind === 'failover') earlyEndRemark = remark;
   };
   try {
-    await work.assertLockHeld?.();
-    work.step(begin(plan.victim.name));
-    addEvents(await beginFault({ monitor, operation: work }, record, plan, onFaultEndedEarly));
+    await scope.assertLockHeld?.();
+    scope.reportStep(begin(plan.victim.name));
+    addEvents(await beginFault({ monitor, operation: scope }, record, plan, onFaultEndedEarly));
     // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
     const faultEffectiveAt = endsByItself === 'atOnce' ? startedAt : performance.now();
-    await verifier.confirm(work.signal);
+    await verifier.confirm(scope.signal);
     /** From when on acknowledged writes show that service is restored. */
-    let writesCountFrom = keepsServing && plan.rescue.kind === 'failover' ? undefined : performance.now();
-    work.show?.({ stage: 'fault', faultAt: at });
+    let writesCountFrom =
+      keepsServing && plan.expectedRecovery.kind === 'failover' ? undefined : performance.now();
+    scope.updateRunningDrill?.({ stage: 'fault', faultAt: at });
     let sustainedMs = 0;
     const sustainFault = async (): Promise<void> => {
       const lastedMs = performance.now() - faultEffectiveAt;
-      await continueFault({ monitor, operation: work }, record, { beforeMs: sustainedMs, lastedMs });
+      await continueFault({ monitor, operation: scope }, record, { beforeMs: sustainedMs, lastedMs });
       sustainedMs = lastedMs;
     };
-    if (work.runbook) script = await runRunbook(work.runbook, startedAt, work, sustainFault);
-    if (plan.rescue.kind === 'failover') work.step(text('Waiting for a replica to take over'));
+    if (scope.runbook) script = await runRunbook(scope.runbook, startedAt, scope, sustainFault);
+    if (plan.expectedRecovery.kind === 'failover')
+      scope.reportStep(text('Waiting for a replica to take over'));
     let recoveredAt: number | undefined;
     // What a canceled script has done so far is still reported.
-    while (!(script && work.signal.aborted)) {
-      throwIfCancelled(work.signal);
+    while (!(script && scope.signal.aborted)) {
+      throwIfCancelled(scope.signal);
       // To end the fault may be the script's very purpose.
       if (!script) verifier.assertFaultStillActive();
       const lastedMs = performance.now() - faultEffectiveAt;
@@ -265,9 +267,13 @@ async function breakNode(context: DrillContext) {
         writesCountFrom === undefined
           ? 0
           : Math.min(clients.uninterruptedMs, performance.now() - writesCountFrom);
-      if (plan.rescue.kind === 'failover' && recoveredAt === undefined && writingMs >= STABLE_DURATION_MS) {
+      if (
+        plan.expectedRecovery.kind === 'failover' &&
+        recoveredAt === undefined &&
+        writingMs >= STABLE_DURATION_MS
+      ) {
         recoveredAt = performance.now() - STABLE_DURATION_MS;
-        work.step(text('Holding the fault until your programs have moved'));
+        scope.reportStep(text('Holding the fault until your programs have moved'));
       }
       const isOverdue =
         lastedMs >= plan.maxFaultMs && (recoveredAt === undefined || endsByItself === 'afterPlannedTime');
@@ -278,7 +284,7 @@ async function breakNode(context: DrillContext) {
       haveProgramsMoved =
         !waitingStatus && recoveredAt !== undefined && performance.now() - recoveredAt < plan.holdMs;
       if (isOverdue || !waitingStatus) break;
-      work.report(waitingStatus);
+      scope.report(waitingStatus);
       await sustainFault();
     }
   } catch (error) {
@@ -286,7 +292,7 @@ async function breakNode(context: DrillContext) {
   } finally {
     isEnding = true;
     programs.beforeUndoingFault();
-    if (end) work.step(end(plan.victim.name));
+    if (end) scope.reportStep(end(plan.victim.name));
     const restoration = await restoreNode(context);
     addEvents(restoration.remarks);
     undoResults = restoration.undoResults;
@@ -304,29 +310,29 @@ async function breakNode(context: DrillContext) {
 }
 
 /** Ends the fault, and gives the node its settings back. @throws StillBrokenFailure */
-async function restoreNode({ monitor, record, notedChanges, plan, work }: DrillContext): Promise<{
+async function restoreNode({ monitor, record, notedChanges, plan, scope }: DrillContext): Promise<{
   readonly remarks: readonly Text[];
   readonly undoResults: NodeUndoResult[];
 }> {
   const { name } = plan.victim;
   try {
-    const [undoResult] = FAULT_KINDS[record.fault].settings ? await notedChanges.undo() : [];
-    const remarks = await endFault({ monitor, operation: work }, record);
+    const [undoResult] = FAULT_DEFINITIONS[record.fault].temporarySettings ? await notedChanges.undo() : [];
+    const remarks = await endFault({ monitor, operation: scope }, record);
     const [problem] = describeUndoProblems(undoResult ? [undoResult] : []);
     if (problem)
-      throw new StillBrokenFailure(describeStillBroken(name), { next: problem, remedies: ['showLog'] });
+      throw new FaultNotUndoneFailure(describeStillBroken(name), { next: problem, remedies: ['showLog'] });
     // If this process stood still, the node may be another operation's by now, which then restores its settings.
-    const hasLock = await Promise.resolve(work.assertLockHeld?.()).then(
+    const hasLock = await Promise.resolve(scope.assertLockHeld?.()).then(
       () => true,
       ignoreErrors(isInstanceOf(Failure)),
     );
-    if (!hasLock) await notedChanges.abandon();
+    if (!hasLock) await notedChanges.leaveForLaterUndo();
     return { remarks, undoResults: await notedChanges.undo() };
   } catch (error) {
-    await notedChanges.abandon();
-    if (error instanceof StillBrokenFailure) throw error;
+    await notedChanges.leaveForLaterUndo();
+    if (error instanceof FaultNotUndoneFailure) throw error;
     const next = restoreAdvice(record);
-    throw new StillBrokenFailure(describeStillBroken(name), {
+    throw new FaultNotUndoneFailure(describeStillBroken(name), {
       ...causeOptionsOf(error),
       next,
       remedies: ['showLog'],
@@ -335,7 +341,7 @@ async function restoreNode({ monitor, record, notedChanges, plan, work }: DrillC
 }
 
 function describeLostSettings(result: NodeUndoResult): Text[] {
-  const names = result.restart?.restored.join(', ');
+  const names = result.restoredSettings?.restoredNames.join(', ');
   const lostSettingsRemark = text(
     'The restart made {0} lose settings that were only set at run time: {1}. The drill restored them, but after a real failure they would stay lost. Save them with CONFIG REWRITE or ACL SAVE.',
     result.node.name,
@@ -344,14 +350,14 @@ function describeLostSettings(result: NodeUndoResult): Text[] {
   return [...(names ? [lostSettingsRemark] : []), ...describeRefusedSettings(result)];
 }
 
-class StillBrokenFailure extends Failure {}
+class FaultNotUndoneFailure extends Failure {}
 
 const describeStillBroken = (nodeName: string): Text =>
   text('{0} is still broken: the drill could not restore it', nodeName);
 
 /** Advice for the user, if the drill cannot undo its fault. */
 function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
-  const { manualEndAdvice } = FAULT_KINDS[fault];
+  const { manualEndAdvice } = FAULT_DEFINITIONS[fault];
   if (manualEndAdvice) return manualEndAdvice;
   if (processLimit !== undefined)
     return text(
@@ -372,14 +378,14 @@ function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
  * @returns the last health, and what is still wrong when the wait ends early
  */
 async function waitForRecovery(
-  { monitor, topology: before, clients, work }: DrillContext,
+  { monitor, topology: before, clients, scope }: DrillContext,
   demotion: EarlyMasterDemotion | undefined,
   needsStablePeriod: boolean,
 ): Promise<{ readonly health: Text; readonly trouble?: Text }> {
   const levelBefore = topologyHealth(before).level;
   const waitStartedAt = performance.now();
   for (let lastUnstableAt = waitStartedAt; ;) {
-    const latest = await monitor.query(before.id);
+    const latest = await monitor.queryNodesOrThrow(before.id);
     const { level, sentence } = topologyHealth(latest);
     const isHealthy = level === 'ok' || level === levelBefore;
     if (!isHealthy || isFailingOver(latest)) lastUnstableAt = performance.now();
@@ -387,7 +393,7 @@ async function waitForRecovery(
     if (isHealthy && isStable && clients.uninterruptedMs >= STABLE_DURATION_MS) return { health: sentence };
     const waitedMs = performance.now() - waitStartedAt;
     if (waitedMs >= RECOVERY_TIMEOUT_MS) return { health: sentence, trouble: sentence };
-    if (work.signal.aborted)
+    if (scope.signal.aborted)
       return {
         health: sentence,
         trouble: text(
@@ -396,7 +402,7 @@ async function waitForRecovery(
           sentence,
         ),
       };
-    work.report(
+    scope.report(
       clients.waitingMs > 0 ? describeClientState(clients) : text('Waiting for recovery: {0}', sentence),
     );
     await demotion?.tryDemote(latest);

@@ -30,13 +30,13 @@ export interface Runbook {
 export function runRunbook(
   { name, timeoutMs, start }: Runbook,
   since: number,
-  { signal, step, withLockReleased = (act) => act() }: OperationContext,
+  { signal, reportStep: step, withLockReleased = (act) => act() }: OperationContext,
   sustainFault: () => Promise<void>,
 ): Promise<DrillScriptRun> {
   step(text('Running {0}', name));
   return withLockReleased(async (): Promise<DrillScriptRun> => {
     const startedAt = performance.now();
-    const { exited, stop } = await start();
+    const { exitSignal: exited, stop } = await start();
     const elapsedMs = (): number => Math.round(performance.now() - startedAt);
     try {
       while (!exited.aborted && !signal.aborted && elapsedMs() < timeoutMs) await sustainFault();

@@ -24,7 +24,7 @@ export interface RunningDrill {
   /** When the fault began, ms since 1970. */
   readonly faultAt?: number;
   /** What the drill is doing or waiting for. */
-  readonly activity?: Text;
+  readonly currentStep?: Text;
   readonly isCanceling?: boolean;
   readonly programs?: readonly ProgramNodeUsage[];
 }
@@ -38,7 +38,7 @@ const isProgramPosition = objectWith({
 export const isRunningDrill = objectWith<RunningDrill>({
   fault: oneOf(STORED_FAULTS),
   stage: optional(oneOf(DRILL_STAGES)),
-  activity: optional(isText),
+  currentStep: optional(isText),
   programs: optional(listOf(isProgramPosition)),
 });
 
@@ -116,8 +116,8 @@ export const withDrillTracker = <O extends OperationContext>(
 ): O => ({
   ...operation,
   signal: AbortSignal.any([operation.signal, cancelSignal]),
-  step(activity: Text) {
-    update({ activity });
-    operation.step(activity);
+  reportStep(activity: Text) {
+    update({ currentStep: activity });
+    operation.reportStep(activity);
   },
 });

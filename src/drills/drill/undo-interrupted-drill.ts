@@ -8,9 +8,9 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { interruptedDrillsOf } from '../../topologies/find-topologies';
+import type { OperationScope, TopologyOperationScope } from '../../topologies/nodes/operation-scope';
 import type { Remark } from '../../topologies/nodes/remark';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
-import type { Task, Work } from '../../topologies/nodes/task';
 import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { runPartitionHeal } from '../../topologies/partition/run-heal';
 import { runOperation } from '../../topologies/run-operation';
@@ -20,7 +20,7 @@ import {
   describeUndoneSettings,
   undoLeftoverChanges,
 } from '../../topologies/temporary-changes/undo-leftover-changes';
-import { FAULT_KINDS } from '../faults/faults';
+import { FAULT_DEFINITIONS } from '../faults/faults';
 import { DrillClientConnections, removeDrillKeys } from './drill-client';
 import { endFault } from './inject-fault';
 
@@ -34,10 +34,10 @@ const NEW_MASTER_TIMEOUT_MS = 60_000;
  * @throws Failure, Cancelled
  */
 export async function restoreAfterInterruptedDrill(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   drill: InterruptedDrill,
 ): Promise<{ readonly keysDeleted: boolean; readonly remarks: readonly Text[] } | undefined> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const recordContainer = await takeOverHelperContainer(await monitor.connect(), drill.id);
   if (!recordContainer) return undefined;
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
@@ -45,9 +45,9 @@ export async function restoreAfterInterruptedDrill(
   // Whoever removed or recreated the container has undone the fault.
   if (topology && node?.container?.id === drill.container && drill.fault !== 'none') {
     const title = text('Restoring {0} after an interrupted failure drill', node.name);
-    operation.step(title);
+    operation.reportStep(title);
     try {
-      remarks.push(...(await restoreWithSettings({ ...work, topology }, drill, node)));
+      remarks.push(...(await restoreWithSettings({ ...scope, topology }, drill, node)));
     } catch (error) {
       recordContainer.disconnect();
       throw wrapServerError(title, error);
@@ -56,7 +56,7 @@ export async function restoreAfterInterruptedDrill(
   try {
     return {
       remarks,
-      keysDeleted: topology !== undefined && (await deleteKeys(work, topology.id, drill)),
+      keysDeleted: topology !== undefined && (await deleteKeys(scope, topology.id, drill)),
     };
   } finally {
     await recordContainer.release();
@@ -65,17 +65,17 @@ export async function restoreAfterInterruptedDrill(
 }
 
 async function restoreWithSettings(
-  task: Task<NodeProvisioner>,
+  topologyScope: TopologyOperationScope<NodeProvisioner>,
   drill: InterruptedDrill,
   node: NodeSnapshot,
 ): Promise<Text[]> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = topologyScope;
   const { changes = [], saved } = drill.unnoted ?? {};
   const undoSettings = async (startedNodeIds: readonly string[]): Promise<Text[]> => {
     const results = await undoTemporaryChanges(monitor, changes, 0, {
       hasOperationEnded: true,
-      saved,
-      started: startedNodeIds,
+      savedSettings: saved,
+      justStartedIds: startedNodeIds,
     });
     const problems = describeUndoProblems(results);
     const messages = [
@@ -86,27 +86,28 @@ async function restoreWithSettings(
     const areSettingsLeft =
       problems.length > 0 || monitor.store.get(topology.id)?.temporaryChanges === 'left';
     // These settings are the fault itself.
-    const why = areSettingsLeft && FAULT_KINDS[drill.fault].settings && joinTexts(messages, ' ');
+    const why =
+      areSettingsLeft && FAULT_DEFINITIONS[drill.fault].temporarySettings && joinTexts(messages, ' ');
     if (why) throw new Failure(why);
     return messages;
   };
-  const settingRemarks = FAULT_KINDS[drill.fault].settings ? await undoSettings([]) : [];
+  const settingRemarks = FAULT_DEFINITIONS[drill.fault].temporarySettings ? await undoSettings([]) : [];
   // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
   const remarks =
     drill.fault === 'partition'
       ? (await runPartitionHeal({ monitor, operation }, topology.id)).remarks
-      : (await restoreNode(task, drill, node)).map(({ what }) => what);
+      : (await restoreNode(topologyScope, drill, node)).map(({ what }) => what);
   return [...settingRemarks, ...remarks, ...(await undoSettings(isRunningOrPaused(node) ? [] : [node.id]))];
 }
 
 /** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */
 async function restoreNode(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   drill: InterruptedDrill,
   node: NodeSnapshot,
 ): Promise<readonly Remark[]> {
-  const { monitor, operation } = work;
-  const endDrillFault = () => endFault(work, drill);
+  const { monitor, operation } = scope;
+  const endDrillFault = () => endFault(scope, drill);
   if (isPausedOrCutOff(node) && !isPaused(node))
     return reconnectNode({ monitor, operation }, node, endDrillFault);
   const unsavedNodeIds = drill.persistence === 'none' ? [node.id] : [];
@@ -121,20 +122,24 @@ async function restoreNode(
 }
 
 /** @returns false if no master accepts the deletion @throws Cancelled */
-async function deleteKeys(work: Work, topologyId: string, { keys }: InterruptedDrill): Promise<boolean> {
-  const { monitor } = work;
-  const { signal } = work.operation;
-  await monitor.relist();
+async function deleteKeys(
+  scope: OperationScope,
+  topologyId: string,
+  { keys }: InterruptedDrill,
+): Promise<boolean> {
+  const { monitor } = scope;
+  const { signal } = scope.operation;
+  await monitor.relistTopologies();
   if (!monitor.store.get(topologyId)?.nodes.some(({ container }) => container?.state === 'running'))
     return false;
   try {
     for (const prefix of keys) {
       using connections = new DrillClientConnections(monitor, true);
       const tryRemoveKeys = async () =>
-        removeDrillKeys(await monitor.query(topologyId), prefix, connections).catch(
+        removeDrillKeys(await monitor.queryNodesOrThrow(topologyId), prefix, connections).catch(
           (error: unknown) => new ConditionNotMet(errorMessage(error)),
         );
-      const waitOptions = { signal, timeoutMs: NEW_MASTER_TIMEOUT_MS, everyMs: 500 };
+      const waitOptions = { signal, timeoutMs: NEW_MASTER_TIMEOUT_MS, pollIntervalMs: 500 };
       await waitUntil(text('Deleting the keys of the drill'), tryRemoveKeys, waitOptions);
     }
     return true;

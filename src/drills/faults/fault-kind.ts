@@ -6,14 +6,14 @@ import type { Persistence, TopologyShape } from '../../core/model/spec';
 import type { Text, TextArg } from '../../core/model/text';
 
 /** Everything that is special about one fault. */
-export interface FaultKind {
-  readonly words: FaultTexts;
+export interface FaultDefinition {
+  readonly texts: FaultTexts;
   /** For a node that shares its network, and is paused where the fault would disconnect it. */
   readonly textsIfPaused?: FaultTexts;
   /** A clearer name. Stored reports and existing scripts have the original one. */
   readonly alias?: string;
   /** Explains the fault to AI assistants. */
-  readonly description: string;
+  readonly assistantDescription: string;
   /** The lesson that a drill with this fault teaches. */
   readonly lesson?: Text;
   /** How the user ends the fault if the drill cannot, unless the drill's record says that. */
@@ -21,7 +21,7 @@ export interface FaultKind {
 
   /** Whether the server's process ends, which then forgets the settings that are only in its memory. */
   readonly stopsServer?: true;
-  readonly disconnects?: true;
+  readonly disconnectsNode?: true;
   /** Whether the node does not answer, and afterwards continues with the commands that have been waiting. */
   readonly silences?: true;
   /** Whether a master goes on serving its clients, who then cannot tell that it has been replaced. */
@@ -29,7 +29,7 @@ export interface FaultKind {
   /** Whether sentinels would replace a master that has this fault. */
   readonly triggersSentinelFailover?: true;
   /** Whether the fault hits all nodes on the same machine of a Swarm. */
-  readonly hitsMachine?: true;
+  readonly affectsWholeMachine?: true;
   /** When the fault ends if the drill does not end it. By default, never. */
   readonly endsByItself?: 'atOnce' | 'afterPlannedTime' | 'repeatedly';
   /** How long the fault lasts when no failover is expected, if that is longer than usual. */
@@ -47,7 +47,7 @@ export interface FaultKind {
   ): ExpectedRecovery | undefined;
 
   /** The settings that the node has while the fault lasts. They are set before `begin`, and set back before `end`. */
-  readonly settings?: TemporarySettingValues;
+  readonly temporarySettings?: TemporarySettingValues;
   /** Whether the fault limits the processes of the container, so that the record needs the previous limit. */
   readonly limitsProcesses?: true;
   begin?(victim: VictimControl, record: DrillRecord, context: FaultStartContext): Promise<void>;
@@ -75,12 +75,12 @@ export interface FaultTexts {
   /** The real-life event that the fault resembles. */
   readonly analogy: Text;
   /** The question before a drill, with how long the fault lasts. */
-  readonly question: (node: TextArg, time: string) => Text;
+  readonly confirmationQuestion: (node: TextArg, time: string) => Text;
   /** The steps that start and end the fault; a restart needs no end. */
-  readonly begin: (node: string) => Text;
-  readonly end?: (node: string) => Text;
+  readonly describeBeginStep: (node: string) => Text;
+  readonly describeEndStep?: (node: string) => Text;
   /** The past tense, as the start of a sentence. */
-  readonly done: (node: string) => Text;
+  readonly describeInPastTense: (node: string) => Text;
 }
 
 export interface NodeDataSafetyFacts {
@@ -106,7 +106,7 @@ export interface VictimControl {
   /** Separates the node from the other nodes, but not from clients. */
   partition(): Promise<void>;
   /** Leaves the rest to the servers: a replaced master discards its writes. */
-  heal(): Promise<void>;
+  healPartition(): Promise<void>;
   configure(settings: TemporarySettingValues): Promise<void>;
   /** Resolves when a script that does nothing has begun. */
   startScript(forMs: number, onKilled: () => void): Promise<void>;
@@ -121,13 +121,13 @@ export interface VictimControl {
   saveSnapshot(): Promise<void>;
   /** Throws if this process stood still, and another may have undone the drill. */
   assertLockHeld(): Promise<void>;
-  wait(): Promise<void>;
+  waitBriefly(): Promise<void>;
 }
 
 /** Checks a node that should have a fault. Each check gives true, or what it saw instead. */
 export interface FaultProbe {
   checkExited(): Promise<true | string>;
-  checkSilent(): Promise<true | string>;
+  checkUnresponsive(): Promise<true | string>;
   /** Whether commands have to wait while a script runs for this time. */
   checkSlowedBy(scriptMs: number): Promise<true | string>;
   info(section: string): Promise<ReadonlyMap<string, string>>;

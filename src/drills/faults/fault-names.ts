@@ -1,11 +1,11 @@
 import { Failure } from '../../core/model/failure';
 import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { text } from '../../core/model/text';
-import { FAULT_KINDS } from './faults';
+import { FAULT_DEFINITIONS } from './faults';
 
 const FAULT_BY_ALIAS: ReadonlyMap<string, Fault> = new Map(
   FAULTS.flatMap((fault) => {
-    const { alias } = FAULT_KINDS[fault];
+    const { alias } = FAULT_DEFINITIONS[fault];
     return alias ? [[alias, fault]] : [];
   }),
 );
@@ -14,11 +14,11 @@ export const FAULT_NAMES: readonly string[] = [...FAULTS, ...FAULT_BY_ALIAS.keys
 
 /** One name for each fault. */
 export const PREFERRED_FAULT_NAMES: readonly string[] = FAULTS.map(
-  (fault) => FAULT_KINDS[fault].alias ?? fault,
+  (fault) => FAULT_DEFINITIONS[fault].alias ?? fault,
 );
 
 /** @throws Failure that lists the names */
-export function faultNamed(name: string): Fault {
+export function parseFaultName(name: string): Fault {
   const fault = FAULT_BY_ALIAS.get(name) ?? FAULTS.find((one) => one === name);
   if (!fault) throw new Failure(text('“{0}” is not one of {1}', name, PREFERRED_FAULT_NAMES.join(', ')));
   return fault;
@@ -26,6 +26,6 @@ export function faultNamed(name: string): Fault {
 
 /** Every fault with its names, for AI assistants. */
 export const FAULT_DESCRIPTIONS: string = FAULTS.map((fault) => {
-  const { alias, description } = FAULT_KINDS[fault];
+  const { alias, assistantDescription: description } = FAULT_DEFINITIONS[fault];
   return `${alias ? `${alias} (or ${fault})` : fault}${fault === 'kill' ? ' (default)' : ''}: ${description}`;
 }).join(' ');

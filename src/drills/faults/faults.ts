@@ -1,21 +1,21 @@
 import type { Fault } from '../../core/model/observed/drill-report';
 import { text } from '../../core/model/text';
-import type { FaultKind, FaultTexts } from './fault-kind';
-import { cutOffFault, flakyFault, freezeFault, machineFault, partitionFault } from './network-faults';
+import type { FaultDefinition, FaultTexts } from './fault-kind';
+import { cutOffFault, flakyFault, freezeFault, freezeMachineFault, partitionFault } from './network-faults';
 import { busyFault, slowFault } from './script-faults';
 import { killFault, restartFault } from './stopping-faults';
 import { cannotSaveFault, fullMemoryFault } from './write-faults';
 
 /** For a drill that only runs the user's script. */
-const noFault: FaultKind = {
-  words: {
+const noFault: FaultDefinition = {
+  texts: {
     name: text('No fault, only the script'),
     analogy: text('Like planned maintenance: nothing happens but what the script does.'),
-    question: () => text('Run the script while test clients write?'),
-    begin: () => text('Starting the script'),
-    done: () => text('A script was run'),
+    confirmationQuestion: () => text('Run the script while test clients write?'),
+    describeBeginStep: () => text('Starting the script'),
+    describeInPastTense: () => text('A script was run'),
   },
-  description: 'nothing is broken.',
+  assistantDescription: 'nothing is broken.',
   durationMs: 0,
   expectedRecovery: () => ({
     kind: 'unneeded',
@@ -24,7 +24,7 @@ const noFault: FaultKind = {
   checkEffect: async () => true,
 };
 
-export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
+export const FAULT_DEFINITIONS: Readonly<Record<Fault, FaultDefinition>> = {
   kill: killFault,
   freeze: freezeFault,
   cutOff: cutOffFault,
@@ -35,16 +35,17 @@ export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
   slow: slowFault,
   cannotSave: cannotSaveFault,
   flaky: flakyFault,
-  machine: machineFault,
+  machine: freezeMachineFault,
   none: noFault,
 };
 
-export const faultDisconnectsNode = (fault: Fault): boolean => FAULT_KINDS[fault].disconnects ?? false;
+export const faultDisconnectsNode = (fault: Fault): boolean =>
+  FAULT_DEFINITIONS[fault].disconnectsNode ?? false;
 
-export const faultSilencesNode = (fault: Fault): boolean => FAULT_KINDS[fault].silences ?? false;
+export const faultSilencesNode = (fault: Fault): boolean => FAULT_DEFINITIONS[fault].silences ?? false;
 
 /** Describes what a drill really does: a node that shares its network is paused instead of disconnected. */
 export function faultTextsOf(drill: { readonly fault: Fault; readonly pausesInstead?: boolean }): FaultTexts {
-  const { words, textsIfPaused = words } = FAULT_KINDS[drill.fault];
+  const { texts: words, textsIfPaused = words } = FAULT_DEFINITIONS[drill.fault];
   return drill.pausesInstead ? textsIfPaused : words;
 }

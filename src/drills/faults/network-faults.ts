@@ -5,92 +5,93 @@ import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
 import { planPartition } from '../../topologies/partition/plan-partition';
-import type { FaultKind } from './fault-kind';
-import { checkHasFixedAddress, isOnBuiltInEngine, runningNodesOnSameMachine } from './requirements';
+import type { FaultDefinition } from './fault-kind';
+import { checkHasStaticAddress, isOnBuiltInEngine, runningNodesOnSameMachine } from './requirements';
 
 /** The processes are suspended while their connections stay open. */
-export const freezeFault: FaultKind = {
-  words: {
+export const freezeFault: FaultDefinition = {
+  texts: {
     name: text('Freeze it'),
     analogy: text('Like a hung machine: connections stay open, but nothing responds.'),
-    question: (node, time) => text('Freeze {0} for about {1}?', node, time),
-    begin: (node) => text('Freezing {0}', node),
-    end: (node) => text('Unpausing {0}', node),
-    done: (node) => text('{0} was frozen', node),
+    confirmationQuestion: (node, time) => text('Freeze {0} for about {1}?', node, time),
+    describeBeginStep: (node) => text('Freezing {0}', node),
+    describeEndStep: (node) => text('Unpausing {0}', node),
+    describeInPastTense: (node) => text('{0} was frozen', node),
   },
-  description: 'it hangs, with its connections open.',
+  assistantDescription: 'it hangs, with its connections open.',
   silences: true,
   triggersSentinelFailover: true,
   begin: (victim) => victim.pause(),
-  checkEffect: (probe) => probe.checkSilent(),
+  checkEffect: (probe) => probe.checkUnresponsive(),
   end: (victim) => victim.unpause(),
 };
 
 /** The containers on a machine of a Swarm are paused instead of disconnected, because unpausing needs no manager. */
-export const machineFault: FaultKind = {
+export const freezeMachineFault: FaultDefinition = {
   ...freezeFault,
-  words: {
+  texts: {
     name: text('Freeze all nodes on its machine'),
     analogy: text(
       'Like a machine that loses its connection: all nodes on it stop responding at the same time.',
     ),
-    question: (node, time) =>
+    confirmationQuestion: (node, time) =>
       text('Freeze {0} and the other nodes on its machine for about {1}?', node, time),
-    begin: (node) => text('Freezing {0} and the other nodes on its machine', node),
-    end: (node) => text('Unpausing {0} and the other nodes on its machine', node),
-    done: (node) => text('{0} and the other nodes on its machine were frozen', node),
+    describeBeginStep: (node) => text('Freezing {0} and the other nodes on its machine', node),
+    describeEndStep: (node) => text('Unpausing {0} and the other nodes on its machine', node),
+    describeInPastTense: (node) => text('{0} and the other nodes on its machine were frozen', node),
   },
-  description: 'like freeze, for all nodes on the same machine of a Docker Swarm.',
-  hitsMachine: true,
+  assistantDescription: 'like freeze, for all nodes on the same machine of a Docker Swarm.',
+  affectsWholeMachine: true,
   whyImpossible: (node, { nodes }) =>
     runningNodesOnSameMachine(node, nodes).length > 0 ? undefined : text('no other node runs on its machine'),
 };
 
-export const cutOffFault: FaultKind = {
-  words: {
+export const cutOffFault: FaultDefinition = {
+  texts: {
     name: text('Disconnect it from the network'),
     analogy: text('Like a broken cable: the server keeps running, but nobody can reach it.'),
-    question: (node, time) => text('Disconnect {0} for about {1}?', node, time),
-    begin: (node) => text('Disconnecting {0} from its network', node),
-    end: (node) => text('Reconnecting {0} to its network', node),
-    done: (node) => text('{0} was disconnected', node),
+    confirmationQuestion: (node, time) => text('Disconnect {0} for about {1}?', node, time),
+    describeBeginStep: (node) => text('Disconnecting {0} from its network', node),
+    describeEndStep: (node) => text('Reconnecting {0} to its network', node),
+    describeInPastTense: (node) => text('{0} was disconnected', node),
   },
   alias: 'disconnect',
-  description: 'it is disconnected from the network; only for topologies that this extension created.',
-  textsIfPaused: freezeFault.words,
-  disconnects: true,
+  assistantDescription:
+    'it is disconnected from the network; only for topologies that this extension created.',
+  textsIfPaused: freezeFault.texts,
+  disconnectsNode: true,
   silences: true,
   triggersSentinelFailover: true,
-  whyImpossible: checkHasFixedAddress,
+  whyImpossible: checkHasStaticAddress,
   begin: (victim) => victim.disconnect(),
-  checkEffect: (probe) => probe.checkSilent(),
+  checkEffect: (probe) => probe.checkUnresponsive(),
   end: (victim) => victim.reconnect(),
 };
 
 /** @param elapsedMs the time since the fault began */
 const isDisconnectedAt = (elapsedMs: number): boolean => elapsedMs % 4000 < 1000;
 
-export const flakyFault: FaultKind = {
-  words: {
+export const flakyFault: FaultDefinition = {
+  texts: {
     name: text('Give it a bad connection'),
     analogy: text('Like a loose cable: nobody can reach the server for one second in every four.'),
-    question: (node, time) => text('Give {0} a bad connection for about {1}?', node, time),
-    begin: (node) => text('Disconnecting {0} from its network again and again', node),
-    end: (node) => text('Reconnecting {0} to its network', node),
-    done: (node) => text('{0} had a bad connection', node),
+    confirmationQuestion: (node, time) => text('Give {0} a bad connection for about {1}?', node, time),
+    describeBeginStep: (node) => text('Disconnecting {0} from its network again and again', node),
+    describeEndStep: (node) => text('Reconnecting {0} to its network', node),
+    describeInPastTense: (node) => text('{0} had a bad connection', node),
   },
-  description: 'it is disconnected for one second in every four; where disconnect is possible.',
+  assistantDescription: 'it is disconnected for one second in every four; where disconnect is possible.',
   textsIfPaused: {
-    ...freezeFault.words,
-    question: (node, time) => text('Freeze {0} again and again for about {1}?', node, time),
-    begin: (node) => text('Freezing {0} again and again', node),
-    done: (node) => text('{0} was frozen again and again', node),
+    ...freezeFault.texts,
+    confirmationQuestion: (node, time) => text('Freeze {0} again and again for about {1}?', node, time),
+    describeBeginStep: (node) => text('Freezing {0} again and again', node),
+    describeInPastTense: (node) => text('{0} was frozen again and again', node),
   },
-  disconnects: true,
+  disconnectsNode: true,
   endsByItself: 'repeatedly',
   // This is long enough for three disconnections.
   durationMs: 9000,
-  whyImpossible: checkHasFixedAddress,
+  whyImpossible: checkHasStaticAddress,
   expectedRecovery: (node) =>
     observedRole(node) === 'master'
       ? {
@@ -101,7 +102,7 @@ export const flakyFault: FaultKind = {
         }
       : undefined,
   begin: (victim) => victim.disconnect(),
-  checkEffect: (probe) => probe.checkSilent(),
+  checkEffect: (probe) => probe.checkUnresponsive(),
   async sustain(victim, beforeMs, lastedMs) {
     if (isDisconnectedAt(lastedMs) && !isDisconnectedAt(beforeMs)) {
       await victim.assertLockHeld();
@@ -109,25 +110,26 @@ export const flakyFault: FaultKind = {
     } else if (isDisconnectedAt(beforeMs) && !isDisconnectedAt(lastedMs)) {
       await victim.reconnect();
     }
-    await victim.wait();
+    await victim.waitBriefly();
   },
   end: (victim) => victim.reconnect(),
 };
 
 /** A replica reports to its master every second. */
-const SILENT_LAG_SECONDS = 2;
+const UNRESPONSIVE_LAG_SECONDS = 2;
 
 /** Unlike `disconnect`, which is stored as `cutOff`, this fault leaves the node reachable for its clients. */
-export const partitionFault: FaultKind = {
-  words: {
+export const partitionFault: FaultDefinition = {
+  texts: {
     name: text('Partition it from the other nodes'),
     analogy: text('Like a split network: clients still reach the server, but the other nodes do not.'),
-    question: (node, time) => text('Partition {0} from the other nodes for about {1}?', node, time),
-    begin: (node) => text('Partitioning {0} from the other nodes', node),
-    end: (node) => text('Healing the partition of {0}', node),
-    done: (node) => text('{0} was partitioned from the other nodes', node),
+    confirmationQuestion: (node, time) =>
+      text('Partition {0} from the other nodes for about {1}?', node, time),
+    describeBeginStep: (node) => text('Partitioning {0} from the other nodes', node),
+    describeEndStep: (node) => text('Healing the partition of {0}', node),
+    describeInPastTense: (node) => text('{0} was partitioned from the other nodes', node),
   },
-  description:
+  assistantDescription:
     'clients still reach it, but the other nodes do not; a master that is replaced then loses writes (split brain).',
   manualEndAdvice: text('Use {0}.', userActionTitle('heal')),
   keepsServing: true,
@@ -156,7 +158,7 @@ export const partitionFault: FaultKind = {
     const info = await probe.info('replication');
     if (info.get('master_link_status') === 'up') return 'it is still connected to its master';
     const lags = [...info.values()].flatMap((line) => /,lag=(\d+)/.exec(line)?.[1] ?? []);
-    return lags.every((lag) => Number(lag) >= SILENT_LAG_SECONDS) || 'a replica still reaches it';
+    return lags.every((lag) => Number(lag) >= UNRESPONSIVE_LAG_SECONDS) || 'a replica still reaches it';
   },
-  end: (victim) => victim.heal(),
+  end: (victim) => victim.healPartition(),
 };

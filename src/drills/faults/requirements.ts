@@ -10,16 +10,16 @@ import type { NodeDataSafetyFacts } from './fault-kind';
 export const isOnBuiltInEngine = ({ container }: NodeSnapshot): boolean =>
   isLoopback(container?.sharedNetwork?.ip ?? container?.ip ?? '');
 
-export const checkIsMaster = (node: NodeSnapshot): Text | undefined =>
+export const refuseUnlessMaster = (node: NodeSnapshot): Text | undefined =>
   observedRole(node) === 'master' ? undefined : text('this fault can only be applied to a master');
 
-export const checkCanRunScripts = (node: NodeSnapshot): Text | undefined =>
+export const refuseUnlessCanRunScripts = (node: NodeSnapshot): Text | undefined =>
   observedRole(node) === 'master' || observedRole(node) === 'replica'
     ? undefined
     : text('this fault needs a script, and sentinels cannot run scripts');
 
 /** Only the containers created here have a fixed address. Others might come back with one that no other node knows. */
-export function checkHasFixedAddress(
+export function checkHasStaticAddress(
   node: NodeSnapshot,
   { origin }: Pick<TopologySnapshot, 'origin'>,
 ): Text | undefined {
@@ -31,10 +31,7 @@ export function checkHasFixedAddress(
       );
 }
 
-export const checkDataHasSecondCopy = ({
-  persistence,
-  hasOnlyCopy,
-}: NodeDataSafetyFacts): Text | undefined =>
+export const refuseIfOnlyCopy = ({ persistence, hasOnlyCopy }: NodeDataSafetyFacts): Text | undefined =>
   persistence !== 'aof' && hasOnlyCopy
     ? text('no connected replica has a copy of the node’s data, so any unsaved data would be lost')
     : undefined;

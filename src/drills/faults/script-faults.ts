@@ -1,8 +1,8 @@
 // The faults that make clients wait for a script.
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { FaultKind } from './fault-kind';
-import { checkCanRunScripts } from './requirements';
+import type { FaultDefinition } from './fault-kind';
+import { refuseUnlessCanRunScripts } from './requirements';
 
 const scriptKilledRemark = (node: string): Text =>
   text(
@@ -10,26 +10,26 @@ const scriptKilledRemark = (node: string): Text =>
     node,
   );
 
-export const busyFault: FaultKind = {
-  words: {
+export const busyFault: FaultDefinition = {
+  texts: {
     name: text('Keep it busy'),
     analogy: text(
       'Like KEYS on millions of keys: the server is busy with one command, and all other clients wait.',
     ),
-    question: (node, time) => text('Keep {0} busy for about {1}?', node, time),
-    begin: (node) => text('Running a long script on {0}', node),
-    end: (node) => text('Ending the script on {0}', node),
-    done: (node) => text('{0} was busy', node),
+    confirmationQuestion: (node, time) => text('Keep {0} busy for about {1}?', node, time),
+    describeBeginStep: (node) => text('Running a long script on {0}', node),
+    describeEndStep: (node) => text('Ending the script on {0}', node),
+    describeInPastTense: (node) => text('{0} was busy', node),
   },
-  description: 'a long script runs, and everyone else waits.',
+  assistantDescription: 'a long script runs, and everyone else waits.',
   manualEndAdvice: text('The script that blocks the node ends by itself within about a minute.'),
   silences: true,
   triggersSentinelFailover: true,
   endsByItself: 'afterPlannedTime',
-  whyImpossible: checkCanRunScripts,
+  whyImpossible: refuseUnlessCanRunScripts,
   begin: (victim, _, { maxFaultMs, onEndedEarly }) =>
     victim.startScript(maxFaultMs, () => onEndedEarly(scriptKilledRemark)),
-  checkEffect: (probe) => probe.checkSilent(),
+  checkEffect: (probe) => probe.checkUnresponsive(),
   async end(victim) {
     if (!victim.hasStopped) await victim.endScript();
   },
@@ -43,18 +43,18 @@ const SLOW_SCRIPT_DURATION_MS = 500;
  * the server down too, but engines cannot undo that completely: a quota of -1 remains, and once the container is
  * restarted, it overrides `docker update --cpus` (moby, getCPUResources).
  */
-export const slowFault: FaultKind = {
-  words: {
+export const slowFault: FaultDefinition = {
+  texts: {
     name: text('Slow it down'),
     analogy: text('Like an overloaded machine: every command has to wait, for up to half a second.'),
-    question: (node, time) => text('Slow down {0} for about {1}?', node, time),
-    begin: (node) => text('Slowing down {0}', node),
-    end: (node) => text('Restoring the CPU time of {0}', node),
-    done: (node) => text('{0} was slow', node),
+    confirmationQuestion: (node, time) => text('Slow down {0} for about {1}?', node, time),
+    describeBeginStep: (node) => text('Slowing down {0}', node),
+    describeEndStep: (node) => text('Restoring the CPU time of {0}', node),
+    describeInPastTense: (node) => text('{0} was slow', node),
   },
-  description: 'every command has to wait, for up to half a second.',
+  assistantDescription: 'every command has to wait, for up to half a second.',
   endsByItself: 'repeatedly',
-  whyImpossible: checkCanRunScripts,
+  whyImpossible: refuseUnlessCanRunScripts,
   expectedRecovery: (node) =>
     observedRole(node) === 'master'
       ? {

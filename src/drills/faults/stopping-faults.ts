@@ -1,35 +1,35 @@
 // The faults that end a server’s process.
 import { text } from '../../core/model/text';
-import type { FaultKind } from './fault-kind';
-import { checkDataHasSecondCopy } from './requirements';
+import type { FaultDefinition } from './fault-kind';
+import { refuseIfOnlyCopy } from './requirements';
 
-export const killFault: FaultKind = {
-  words: {
+export const killFault: FaultDefinition = {
+  texts: {
     name: text('Kill it'),
     analogy: text('Like a crash or power failure: nothing is saved, and connections break.'),
-    question: (node, time) => text('Kill {0}, and start it again after about {1}?', node, time),
-    begin: (node) => text('Killing {0}', node),
-    end: (node) => text('Starting {0} again', node),
-    done: (node) => text('{0} was killed', node),
+    confirmationQuestion: (node, time) => text('Kill {0}, and start it again after about {1}?', node, time),
+    describeBeginStep: (node) => text('Killing {0}', node),
+    describeEndStep: (node) => text('Starting {0} again', node),
+    describeInPastTense: (node) => text('{0} was killed', node),
   },
-  description: 'its process ends at once, as in a crash.',
+  assistantDescription: 'its process ends at once, as in a crash.',
   stopsServer: true,
   triggersSentinelFailover: true,
-  whyHarmfulOrPointless: checkDataHasSecondCopy,
+  whyHarmfulOrPointless: refuseIfOnlyCopy,
   begin: (victim) => victim.kill(),
   checkEffect: (probe) => probe.checkExited(),
   end: (victim) => victim.start(),
 };
 
-export const restartFault: FaultKind = {
-  words: {
+export const restartFault: FaultDefinition = {
+  texts: {
     name: text('Restart it'),
     analogy: text('Like maintenance: the server may save its data, stops, and starts again at once.'),
-    question: (node) => text('Restart {0}?', node),
-    begin: (node) => text('Restarting {0}', node),
-    done: (node) => text('{0} was restarted', node),
+    confirmationQuestion: (node) => text('Restart {0}?', node),
+    describeBeginStep: (node) => text('Restarting {0}', node),
+    describeInPastTense: (node) => text('{0} was restarted', node),
   },
-  description: 'as for maintenance.',
+  assistantDescription: 'as for maintenance.',
   stopsServer: true,
   endsByItself: 'atOnce',
   whyHarmfulOrPointless: ({ isMaster, persistence }) =>

@@ -17,12 +17,12 @@ import {
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
   retryFailedSave,
-  tryStartSnapshot,
+  tryStartBgsave,
   waitUntilNotSaving,
 } from '../../topologies/data-files/consistent-save';
-import type { Work } from '../../topologies/nodes/task';
-import { settleAll } from '../../topologies/nodes/wait';
-import { cutOffNodes, removePartition } from '../../topologies/partition/cut';
+import type { OperationScope } from '../../topologies/nodes/operation-scope';
+import { awaitAllThenThrow } from '../../topologies/nodes/wait';
+import { cutOffNodes, removePartition } from '../../topologies/partition/cut-off-nodes';
 import { planPartition } from '../../topologies/partition/plan-partition';
 import { startNodesSafely } from '../../topologies/start-stop/bring-back';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
@@ -35,11 +35,11 @@ import { killBlockingScript, runBlockingScript, startBlockingScript } from './sc
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
 export function createVictimControl(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   record: DrillRecord,
   remarks: Text[] = [],
 ): VictimControl {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const { node: id, container, neighbors = [], pausesInstead } = record;
   const { node: listedNode, topology } = monitor.store.findNode(id) ?? {};
   const name = listedNode?.name ?? id;
@@ -51,10 +51,10 @@ export function createVictimControl(
     setProcessLimit(await monitor.connect(), container, processes);
   const unpause = async (): Promise<void> => {
     const engine = await monitor.connect();
-    await monitor.relist();
+    await monitor.relistTopologies();
     // The user may have unpaused some by hand.
     const pausedContainers = affectedContainers().filter(({ state }) => state === 'paused');
-    await settleAll(pausedContainers.map((one) => unpauseContainer(engine, one.id)));
+    await awaitAllThenThrow(pausedContainers.map((one) => unpauseContainer(engine, one.id)));
   };
   return {
     hasStopped: listedNode?.container?.state === 'exited',
@@ -67,10 +67,10 @@ export function createVictimControl(
       const engine = await monitor.connect();
       // Not cancelable: the node must be restored even if the drill was canceled.
       const uncancelableOperation = { ...operation, signal: NEVER_ABORTED };
-      await monitor.relist();
+      await monitor.relistTopologies();
       const start = async (): Promise<void> => {
         await startServerContainer(engine, container);
-        await monitor.relist();
+        await monitor.relistTopologies();
       };
       const unsavedNodeIds = record.persistence === 'none' ? [id] : [];
       const options = { isPartOfRestart: true, isDrillFault: true, unsavedNodeIds };
@@ -87,7 +87,7 @@ export function createVictimControl(
     },
     async pause() {
       const engine = await monitor.connect();
-      await settleAll(affectedContainers().map((one) => pauseContainer(engine, one.id)));
+      await awaitAllThenThrow(affectedContainers().map((one) => pauseContainer(engine, one.id)));
     },
     unpause,
     async disconnect() {
@@ -99,9 +99,12 @@ export function createVictimControl(
     reconnect: async () =>
       pausesInstead ? unpause() : reconnectNetworks(await monitor.connect(), container, endpoints),
     async partition() {
-      await cutOffNodes(work, planPartition(await monitor.query(requireTopologyExists(topology).id), [id]));
+      await cutOffNodes(
+        scope,
+        planPartition(await monitor.queryNodesOrThrow(requireTopologyExists(topology).id), [id]),
+      );
     },
-    heal: () => removePartition(monitor, requireTopologyExists(topology).id, operation),
+    healPartition: () => removePartition(monitor, requireTopologyExists(topology).id, operation),
     async configure(settings) {
       const connection = await monitor.connectionTo(id);
       for (const setting of Object.entries(settings)) await connection.run(['CONFIG', 'SET', ...setting]);
@@ -115,7 +118,7 @@ export function createVictimControl(
       await waitUntilNotSaving(master, operation.signal);
       await limitProcesses(1);
       try {
-        await tryStartSnapshot(master);
+        await tryStartBgsave(master);
       } finally {
         // The limit is lifted at once, because no command can be run in the container until then.
         await limitProcesses(limitAfter);
@@ -138,6 +141,6 @@ export function createVictimControl(
         );
     },
     assertLockHeld: async () => operation.assertLockHeld?.(),
-    wait: () => sleep(100),
+    waitBriefly: () => sleep(100),
   };
 }

@@ -5,8 +5,8 @@ import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
 import { NEVER_DUE_SAVE_POINTS } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { FaultKind } from './fault-kind';
-import { checkDataHasSecondCopy, checkIsMaster, isOnBuiltInEngine } from './requirements';
+import type { FaultDefinition } from './fault-kind';
+import { isOnBuiltInEngine, refuseIfOnlyCopy, refuseUnlessMaster } from './requirements';
 
 const failingWritesRecovery = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   kind: 'none',
@@ -16,27 +16,27 @@ const failingWritesRecovery = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   ),
 });
 
-export const fullMemoryFault: FaultKind = {
-  words: {
+export const fullMemoryFault: FaultDefinition = {
+  texts: {
     name: text('Fill its memory'),
     analogy: text(
       'Like a memory limit that is too low: the server answers reads but refuses writes. No data is evicted.',
     ),
-    question: (node, time) => text('Fill the memory of {0} for about {1}?', node, time),
-    begin: (node) => text('Lowering the memory limit of {0}', node),
-    end: (node) => text('Restoring the memory limit of {0}', node),
-    done: (node) => text('{0} was out of memory', node),
+    confirmationQuestion: (node, time) => text('Fill the memory of {0} for about {1}?', node, time),
+    describeBeginStep: (node) => text('Lowering the memory limit of {0}', node),
+    describeEndStep: (node) => text('Restoring the memory limit of {0}', node),
+    describeInPastTense: (node) => text('{0} was out of memory', node),
   },
   alias: 'maxmemory',
-  description: 'its memory is used up, so that it refuses writes; only for masters.',
+  assistantDescription: 'its memory is used up, so that it refuses writes; only for masters.',
   lesson: text(
     'Programs must be prepared for writes to fail (OOM). A cache should evict keys instead (maxmemory-policy); for other data, watch used_memory and raise maxmemory in time.',
   ),
   // A replica takes what its master sends, whatever its own limit.
-  whyImpossible: checkIsMaster,
+  whyImpossible: refuseUnlessMaster,
   expectedRecovery: failingWritesRecovery,
   // In this order: with a policy that evicts, a limit of one byte would delete the user's data.
-  settings: { 'maxmemory-policy': 'noeviction', maxmemory: '1' },
+  temporarySettings: { 'maxmemory-policy': 'noeviction', maxmemory: '1' },
   async checkEffect(probe) {
     const info = await probe.info('memory');
     const limit = Number(info.get('maxmemory'));
@@ -46,31 +46,31 @@ export const fullMemoryFault: FaultKind = {
 };
 
 /** A snapshot fails, as on a full disk but without touching any file. A master then refuses writes until one succeeds. */
-export const cannotSaveFault: FaultKind = {
-  words: {
+export const cannotSaveFault: FaultDefinition = {
+  texts: {
     name: text('Make a snapshot fail'),
     analogy: text(
       'Like a full disk: the server cannot save its data and refuses writes, but still serves reads.',
     ),
-    question: (node, time) => text('Prevent {0} from saving its data for about {1}?', node, time),
-    begin: (node) => text('Making a snapshot of {0} fail', node),
-    end: (node) => text('Saving a snapshot of {0}', node),
-    done: (node) => text('{0} could not save its data', node),
+    confirmationQuestion: (node, time) => text('Prevent {0} from saving its data for about {1}?', node, time),
+    describeBeginStep: (node) => text('Making a snapshot of {0} fail', node),
+    describeEndStep: (node) => text('Saving a snapshot of {0}', node),
+    describeInPastTense: (node) => text('{0} could not save its data', node),
   },
   alias: 'save-error',
-  description:
+  assistantDescription:
     'a snapshot fails, as if its disk were full, so that it refuses writes; only for masters, and not on the built-in engine.',
   lesson: text(
     'Programs must be prepared for writes to fail (MISCONF). Watch rdb_last_bgsave_status, and the free space on the disk.',
   ),
   triggersSentinelFailover: true,
   whyImpossible: (node) =>
-    checkIsMaster(node) ??
+    refuseUnlessMaster(node) ??
     (isOnBuiltInEngine(node) ? text('the built-in engine cannot make a snapshot fail') : undefined),
   whyHarmfulOrPointless: (facts) =>
     facts.persistence === 'none'
       ? text('the node keeps no data on disk, so a failure to save would have no effect')
-      : checkDataHasSecondCopy(facts),
+      : refuseIfOnlyCopy(facts),
   expectedRecovery(node, defaultRecovery, shape) {
     if (shape !== 'sentinel' || defaultRecovery.kind !== 'failover') return failingWritesRecovery(node);
     const expectation = text(
@@ -80,7 +80,7 @@ export const cannotSaveFault: FaultKind = {
     );
     return { ...defaultRecovery, expect: expectation };
   },
-  settings: { save: NEVER_DUE_SAVE_POINTS },
+  temporarySettings: { save: NEVER_DUE_SAVE_POINTS },
   limitsProcesses: true,
   begin: (victim, { processLimit = -1 }) => victim.failSnapshot(processLimit),
   async checkEffect(probe) {

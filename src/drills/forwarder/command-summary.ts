@@ -56,7 +56,7 @@ function hashOf(script: string): number {
 
 interface CommandType {
   readonly name: string;
-  readonly blocks: boolean;
+  readonly isBlocking: boolean;
   readonly layout: ArgumentLayout;
 }
 
@@ -70,7 +70,7 @@ function createCommandType(rawName: string): CommandType {
   const name = rawName.toLowerCase();
   const type = {
     name,
-    blocks: KNOWN_BLOCKING_COMMANDS.has(name) && !blocksOnlyWithOption(name),
+    isBlocking: KNOWN_BLOCKING_COMMANDS.has(name) && !blocksOnlyWithOption(name),
     layout: ARGUMENT_LAYOUTS.get(name) ?? 1,
   };
   if (commandTypes.size < MAX_COMMAND_TYPES) commandTypes.set(rawName, type);
@@ -81,17 +81,17 @@ function createCommandType(rawName: string): CommandType {
 export class CommandSummary implements ForwardedCommand {
   readonly name: string;
   key: string | undefined;
-  blocks: boolean;
+  isBlocking: boolean;
   blockMs: number | undefined;
   channels: string[] | undefined;
   database: number | undefined;
-  replicas: number | undefined;
+  requestedReplicaCount: number | undefined;
   clientName: string | undefined;
   library: string | undefined;
   libraryVersion: string | undefined;
   subcommand: string | undefined;
-  condition: 'nx' | 'xx' | undefined;
-  script: number | undefined;
+  setCondition: 'nx' | 'xx' | undefined;
+  scriptHash: number | undefined;
   sentAt = 0;
   /** The argument of CLIENT REPLY. */
   replyMode: string | undefined;
@@ -105,9 +105,9 @@ export class CommandSummary implements ForwardedCommand {
     rawName: string,
     readonly argumentCount: number,
   ) {
-    const { name, blocks, layout } = commandTypes.get(rawName) ?? createCommandType(rawName);
+    const { name, isBlocking: blocks, layout } = commandTypes.get(rawName) ?? createCommandType(rawName);
     this.name = name;
-    this.blocks = blocks;
+    this.isBlocking = blocks;
     this.#layout = layout;
     if (typeof layout === 'number') this.#nextPosition = layout;
     else if (layout === 'none') this.#nextPosition = 0;
@@ -133,8 +133,8 @@ export class CommandSummary implements ForwardedCommand {
       return 0;
     }
     if (layout === 'set') return this.#readSetOption(arg);
-    if (layout === 'script' && this.script === undefined) {
-      this.script = hashOf(arg);
+    if (layout === 'script' && this.scriptHash === undefined) {
+      this.scriptHash = hashOf(arg);
       return 1;
     }
     if (layout === 'subcommand') {
@@ -148,7 +148,7 @@ export class CommandSummary implements ForwardedCommand {
       return 1;
     }
     if (layout === 'select' || layout === 'wait') {
-      this[layout === 'select' ? 'database' : 'replicas'] = Number(arg) || 0;
+      this[layout === 'select' ? 'database' : 'requestedReplicaCount'] = Number(arg) || 0;
       return 0;
     }
     if (layout === 'queues' || layout === 'move' || layout === 'timeoutFirst') return this.#readQueue(arg);
@@ -166,10 +166,10 @@ export class CommandSummary implements ForwardedCommand {
       return this.argumentCount === 4 ? 0 : 2;
     }
     const option = arg.toLowerCase();
-    if (option === 'nx' || option === 'xx') this.condition = option;
+    if (option === 'nx' || option === 'xx') this.setCondition = option;
     else if (option === 'get') {
       // The reply is then the old value, and no longer says yes or no.
-      this.condition = undefined;
+      this.setCondition = undefined;
       return 0;
     } else if (option !== 'keepttl') return 2;
     return 1;
@@ -188,17 +188,17 @@ export class CommandSummary implements ForwardedCommand {
   }
 
   #readStreamOption(option: string): number {
-    if (this.blocks) this.blockMs ??= Number(option) || 0;
+    if (this.isBlocking) this.blockMs ??= Number(option) || 0;
     if (option === 'streams') this.#keyword = 'key';
-    if (option === 'block') this.blocks = true;
+    if (option === 'block') this.isBlocking = true;
     return option === 'group' ? 3 : 1;
   }
 
   /** The key is followed by a timestamp, and MAX_COUNT by a number. */
   #readSeriesOption(arg: string): number {
     if (this.key === undefined) this.key = arg;
-    else this.blocks = arg.toLowerCase() === 'block';
-    return this.blocks ? 0 : 2;
+    else this.isBlocking = arg.toLowerCase() === 'block';
+    return this.isBlocking ? 0 : 2;
   }
 
   #readClientOption(arg: string): number {

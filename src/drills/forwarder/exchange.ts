@@ -10,19 +10,19 @@ export interface ForwardedCommand {
   /** Its first key or channel, with one character for each byte. A long one is clipped. */
   readonly key: string | undefined;
   /** Whether it is known to wait for data, as BLPOP does. `CommandClassifier` also knows those that the server has named. */
-  readonly blocks: boolean;
+  readonly isBlocking: boolean;
   /** How long it asks to wait, in ms; 0 is forever. */
   readonly blockMs?: number | undefined;
   /** The channels that the command subscribes to or leaves. */
   readonly channels?: readonly string[] | undefined;
   /** The option NX or XX of SET. */
-  readonly condition?: 'nx' | 'xx' | undefined;
+  readonly setCondition?: 'nx' | 'xx' | undefined;
   /** Tells scripts and functions apart. It differs between EVAL and EVALSHA. */
-  readonly script?: number | undefined;
+  readonly scriptHash?: number | undefined;
   /** The argument of SELECT. */
   readonly database?: number | undefined;
   /** How many replicas WAIT or WAITAOF asks for. */
-  readonly replicas?: number | undefined;
+  readonly requestedReplicaCount?: number | undefined;
   /** Set by CLIENT SETNAME and HELLO. */
   readonly clientName: string | undefined;
   /** Set by CLIENT SETINFO. */
@@ -37,15 +37,15 @@ export interface ForwardedReply {
   /** `queued`: between MULTI and EXEC. `none`: the server sends no reply, as after CLIENT REPLY OFF. */
   readonly kind: 'value' | 'null' | 'error' | 'queued' | 'none';
   /** Such as READONLY. For a value, that of the first error among its elements, as in the reply to EXEC. */
-  readonly code: string | undefined;
+  readonly errorCode: string | undefined;
   /** Set for an integer, a boolean and OK, which counts as `one`. */
   readonly scalar?: 'zero' | 'one' | 'number' | undefined;
   /** For WAIT and WAITAOF: how many replicas have the writes. */
-  readonly replicas?: number | undefined;
+  readonly ackedReplicaCount?: number | undefined;
   /** Whether the connection has a subscription afterwards. */
   readonly isSubscribed: boolean;
   /** When its last byte arrived, ms since 1970. */
-  readonly at: number;
+  readonly receivedAt: number;
 }
 
 /** Listens to the commands and replies on one connection. */
@@ -68,7 +68,7 @@ export interface ForwardedConnectionListener extends CommandReplyListener {
   /** The server has closed the connection, or the forwarder has cut it off, while the client was still there. */
   onServerEnd(at: number): void;
   /** The forwarder stops reading from the client because the server takes no more, or continues. */
-  onPause?(isPaused: boolean): void;
+  onBackpressure?(isPaused: boolean): void;
 }
 
 export interface ForwardedConnectionInfo {

@@ -22,7 +22,7 @@ function releaseCallbackFor({ buffer, length }: Buffer): (() => void) | undefine
 export class ForwardedConnection {
   readonly #listener: ForwardedConnectionListener;
   readonly #matcher: ReplyMatcher;
-  #isSilent = false;
+  #isUnresponsive = false;
   #hasClientEnded = false;
   #hasServerEnded = false;
 
@@ -46,7 +46,7 @@ export class ForwardedConnection {
       const bytes = commandTranslator?.translate(chunk, Date.now()) ?? chunk;
       if (server.writable && !server.write(bytes, releaseCallbackFor(bytes))) {
         client.pause();
-        this.#listener.onPause?.(true);
+        this.#listener.onBackpressure?.(true);
       }
       if (!commandTranslator) this.#matcher.onClientData(chunk, Date.now());
     });
@@ -56,13 +56,13 @@ export class ForwardedConnection {
       if (!replyTranslator) this.#matcher.onServerData(chunk, Date.now());
     });
     server.on('drain', () => {
-      this.#listener.onPause?.(false);
+      this.#listener.onBackpressure?.(false);
       client.resume();
     });
     client.on('drain', () => server.resume());
     client.on('end', () => {
       this.#noteClientEnd();
-      if (this.#isSilent) client.destroy();
+      if (this.#isUnresponsive) client.destroy();
       else server.end();
     });
     client.on('close', () => {
@@ -71,8 +71,8 @@ export class ForwardedConnection {
       server.end(() => server.destroy());
     });
     const onServerEnd = (): void => {
-      if (this.#isSilent || this.#hasServerEnded) return;
-      if (hidesServerEnd()) this.silence();
+      if (this.#isUnresponsive || this.#hasServerEnded) return;
+      if (hidesServerEnd()) this.makeUnresponsive();
       else {
         this.#noteServerEnd();
         client.end(() => client.destroy());
@@ -83,8 +83,8 @@ export class ForwardedConnection {
     for (const stream of [client, server]) stream.on('error', () => stream.destroy());
   }
 
-  get isSilent(): boolean {
-    return this.#isSilent;
+  get isUnresponsive(): boolean {
+    return this.#isUnresponsive;
   }
 
   close(): void {
@@ -94,9 +94,9 @@ export class ForwardedConnection {
   }
 
   /** From now on, the client's commands go nowhere, and its connection stays open until it gives up. */
-  silence(): void {
+  makeUnresponsive(): void {
     if (this.#hasClientEnded) this.client.destroy();
-    this.#isSilent = true;
+    this.#isUnresponsive = true;
     this.#noteServerEnd();
     this.server.destroy();
     this.client.resume();

@@ -35,7 +35,7 @@ export class ReplyMatcher {
   readonly #replyScanner = new ReplyScanner({
     expectsPushes: () =>
       !this.#isResp3 && (this.#isSubscribed || SUBSCRIPTION_KINDS.has(this.#oldestCommandName)),
-    expectsCount: () => this.oldestCommand?.replicas !== undefined,
+    expectsWaitReply: () => this.oldestCommand?.requestedReplicaCount !== undefined,
     onFrameStart: (type) => this.#onFrameStart(type),
     onFrame: (frame) => this.#onFrame(frame),
   });
@@ -148,7 +148,7 @@ export class ReplyMatcher {
   #onFrameStart(type: string): void {
     const name = this.#oldestCommandName;
     if ((name !== 'psync' && name !== 'sync') || type === '-') return;
-    this.#answerOldest('value');
+    this.#matchReplyToOldest('value');
     this.#stop();
   }
 
@@ -162,17 +162,17 @@ export class ReplyMatcher {
   }
 
   #takeReply(frame: Readonly<RespFrame>): void {
-    const { type, code, leadingText, isNull } = frame;
-    if (type === '-' || type === '!') this.#answerOldest('error', { code });
-    else if (leadingText === 'QUEUED' && type === '+') this.#answerOldest('queued');
+    const { type, errorCode: code, leadingText, isNull } = frame;
+    if (type === '-' || type === '!') this.#matchReplyToOldest('error', { errorCode: code });
+    else if (leadingText === 'QUEUED' && type === '+') this.#matchReplyToOldest('queued');
     else {
       this.#updateConnectionState(this.#oldestCommandName, type);
-      this.#answerOldest(isNull ? 'null' : 'value', frame);
+      this.#matchReplyToOldest(isNull ? 'null' : 'value', frame);
     }
   }
 
   /** @returns whether the frame is a push, a confirmation or a line of MONITOR */
-  #takeUnsolicited({ type, leadingText = '', count }: Readonly<RespFrame>): boolean {
+  #takeUnsolicited({ type, leadingText = '', lastInteger: count }: Readonly<RespFrame>): boolean {
     if (type === '+') return this.#isMonitoring && MONITOR_LINE_PATTERN.test(leadingText);
     const kind = SUBSCRIPTION_KINDS.get(leadingText);
     if (kind) this.#onSubscriptionConfirmed(leadingText, kind, count);
@@ -192,7 +192,7 @@ export class ReplyMatcher {
     this.#confirmedChannelCount++;
     const { argumentCount } = command;
     if (argumentCount === 0 ? subscriptions[kind] === 0 : this.#confirmedChannelCount === argumentCount)
-      this.#answerOldest('value');
+      this.#matchReplyToOldest('value');
   }
 
   #updateConnectionState(name: string, replyType: string): void {
@@ -205,7 +205,7 @@ export class ReplyMatcher {
     }
   }
 
-  #answerOldest(kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
+  #matchReplyToOldest(kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
     const command = this.#pendingCommands[this.#head];
     if (!command) throw new ProtocolError('the server sent a reply to no command');
     this.#confirmedChannelCount = 0;
@@ -219,11 +219,11 @@ export class ReplyMatcher {
   #reportReply(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
     this.listener.onReply(command, {
       kind,
-      code: frame?.code,
-      replicas: frame?.count,
+      errorCode: frame?.errorCode,
+      ackedReplicaCount: frame?.lastInteger,
       scalar: frame?.scalar,
       isSubscribed: this.#isSubscribed,
-      at: this.#chunkArrivedAt,
+      receivedAt: this.#chunkArrivedAt,
     });
   }
 }

@@ -8,20 +8,20 @@ export interface RespFrame {
   isNull: boolean;
   scalar: ForwardedReply['scalar'];
   /** The error code, of the frame itself or of its first element that is an error. */
-  code: string | undefined;
+  errorCode: string | undefined;
   /** The beginning of a status, or the first element if it may name a kind of push. */
   leadingText: string | undefined;
   /** The channel of a message, or the pattern that it matched. */
   channel?: string | undefined;
   /** The last integer among the elements of a push or of the reply to WAIT: the number of subscriptions or replicas. */
-  count: number;
+  lastInteger: number;
 }
 
 export interface RespFrameHandler {
   /** Whether the first element of an array has to be read, because the array may be a push of RESP2. */
   expectsPushes(): boolean;
   /** Whether the frame will be the reply to WAIT or WAITAOF. */
-  expectsCount(): boolean;
+  expectsWaitReply(): boolean;
   /** Called with the first byte of each frame, which may be followed by something other than RESP. */
   onFrameStart(type: string): void;
   onFrame(frame: Readonly<RespFrame>): void;
@@ -43,9 +43,9 @@ export class ReplyScanner extends RespTokenizer {
     type: '',
     isNull: false,
     scalar: undefined,
-    code: undefined,
+    errorCode: undefined,
     leadingText: undefined,
-    count: 0,
+    lastInteger: 0,
   };
   /** The aggregates that are open, with the number of elements that each still lacks. */
   readonly #openAggregates: { remaining: number; readonly isAttribute: boolean }[] = [];
@@ -71,12 +71,12 @@ export class ReplyScanner extends RespTokenizer {
         if (depth === 0 && frame.leadingText === 'OK') frame.scalar = 'one';
         break;
       case '-':
-        if (depth <= 1) frame.code ??= errorCode(statusOf(bytes, start, end));
+        if (depth <= 1) frame.errorCode ??= errorCode(statusOf(bytes, start, end));
         break;
       case ':':
         if (depth === 0) frame.scalar = scalarOf(bytes, start, end);
-        if ((depth === 1 && frame.leadingText?.endsWith('subscribe')) || this.handler.expectsCount())
-          frame.count = parseRespInteger(bytes, start + 1, end);
+        if ((depth === 1 && frame.leadingText?.endsWith('subscribe')) || this.handler.expectsWaitReply())
+          frame.lastInteger = parseRespInteger(bytes, start + 1, end);
         break;
       case '_':
         frame.isNull = depth === 0;
@@ -94,7 +94,7 @@ export class ReplyScanner extends RespTokenizer {
   }
 
   protected onBulk(content: string | undefined): void {
-    if (content !== undefined && this.#isBulkError) this.#frame.code ??= errorCode(content);
+    if (content !== undefined && this.#isBulkError) this.#frame.errorCode ??= errorCode(content);
     else if (content !== undefined && this.#frame.leadingText !== undefined) this.#frame.channel = content;
     else if (content !== undefined) {
       this.#frame.leadingText = content;
@@ -108,10 +108,10 @@ export class ReplyScanner extends RespTokenizer {
     frame.type = type;
     frame.isNull = false;
     frame.scalar = undefined;
-    frame.code = undefined;
+    frame.errorCode = undefined;
     frame.leadingText = undefined;
     frame.channel = undefined;
-    frame.count = 0;
+    frame.lastInteger = 0;
     this.handler.onFrameStart(type);
   }
 

@@ -113,7 +113,7 @@ export function programLabelOfShellLine(line: string): string {
 /** A program that runs until it is stopped. */
 export interface BackgroundProgram {
   /** Aborted when the program has exited, with its exit code as the reason. */
-  readonly exited: AbortSignal;
+  readonly exitSignal: AbortSignal;
   /** Ends the program, and whatever it has started. */
   stop(): Promise<void>;
 }
@@ -153,9 +153,9 @@ export async function superviseProgram(
     if (isWindows && !exitController.signal.aborted) await killTreeOnWindows(child, warn);
     if (!isWindows) signalGroup('SIGTERM');
     const isStillRunning = (): boolean => (isWindows ? !exitController.signal.aborted : signalGroup(0));
-    await waitWhile(isStillRunning, { timeoutMs: PROGRAM_EXIT_GRACE_MS, everyMs: 50 });
+    await waitWhile(isStillRunning, { timeoutMs: PROGRAM_EXIT_GRACE_MS, intervalMs: 50 });
     if (!isWindows) signalGroup('SIGKILL');
     process.off('exit', kill);
   };
-  return { exited: exitController.signal, stop };
+  return { exitSignal: exitController.signal, stop };
 }

@@ -2,7 +2,7 @@ import type { ClientBehavior } from '../../core/model/observed/program-impact';
 import { withoutIoredisClusterPrefix } from '../../core/model/parse/client-list';
 import { getOrCreate } from '../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedConnectionListener } from '../forwarder/exchange';
-import { ArrivalTimes } from './work/arrival-times';
+import { ArrivalTimes } from './workloads/arrival-times';
 
 /** Some clients give each connection a name of its own. */
 const MAX_NAMES = 1000;

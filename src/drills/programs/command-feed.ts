@@ -7,9 +7,9 @@ import {
 } from '../../core/model/parse/monitor';
 import type { ServerTarget } from '../../core/redis/dial';
 import { openRedisClient } from '../../core/redis/open-client';
-import { ConnectionLost, withReplyTimeout } from '../../core/redis/reply';
+import { ConnectionLostError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { MonitorParser } from './monitor-parser';
+import { MonitorFeedParser } from './monitor-parser';
 
 export interface CommandFeedListener {
   /**
@@ -29,7 +29,7 @@ const MAX_COMMAND_BYTES = 512;
  * kept. It more than doubles the server's work for each command: keep it short, or use it on a server that nobody needs.
  */
 export class MonitorCommandFeed {
-  readonly #parser = new MonitorParser(MAX_COMMAND_BYTES);
+  readonly #parser = new MonitorFeedParser(MAX_COMMAND_BYTES);
 
   private constructor(private readonly stream: Duplex) {}
 
@@ -53,7 +53,7 @@ export class MonitorCommandFeed {
   }
 
   /** How much the server has sent about commands. */
-  get bytes(): number {
+  get receivedBytes(): number {
     return this.#parser.commandBytes;
   }
 
@@ -84,7 +84,7 @@ export class MonitorCommandFeed {
         }
       });
       for (const clientListener of clientListeners) this.stream.off('data', clientListener);
-      this.stream.once('close', () => reject(new ConnectionLost('connection lost')));
+      this.stream.once('close', () => reject(new ConnectionLostError('connection lost')));
       this.stream.write('CLIENT LIST\r\nMONITOR\r\n');
     });
   }

@@ -72,7 +72,7 @@ async function listProgramClients(
 const tryListProgramClients = (monitor: ProgramMonitor, node: NodeSnapshot, nodes: readonly NodeSnapshot[]) =>
   listProgramClients(monitor, node.id, nodes).catch(debugOnError(monitor.log, `programs on ${node.name}`));
 
-export const programConnectionCount = ({ connections }: ConnectedProgram): number =>
+export const programConnectionCount = ({ connectionCountByNode: connections }: ConnectedProgram): number =>
   Object.values(connections).reduce((sum, one) => sum + one, 0);
 
 /** The programs that are connected to some nodes now. Nodes that do not respond have none. */
@@ -143,11 +143,11 @@ interface ClientListing {
   readonly runIdAndRole: string;
   clients: readonly ClientListEntry[];
   /** The number of connections that the node reported before it was last asked. */
-  count?: number;
+  connectionCount?: number;
   /** Whether that number was the same the time before. A new connection is not counted until it has introduced itself. */
-  steady?: boolean;
+  isCountSteady?: boolean;
   askedAt?: number;
-  asking?: boolean;
+  isRequestPending?: boolean;
 }
 
 /** The programs that use a topology, and those that a failure has driven away. Has no timer: it follows the polls. */
@@ -184,8 +184,8 @@ export class ConnectedProgramList {
     const previousListings = this.#listings;
     this.#listings = new Map();
     for (const node of nodes) {
-      if (node.answer.kind !== 'data') continue;
-      const { server, replication } = node.answer;
+      if (node.pollResult.kind !== 'data') continue;
+      const { server, replication } = node.pollResult;
       const runIdAndRole = `${server.runId} ${replication.role}`;
       const previousListing = previousListings.get(node.id);
       const clients = previousListing?.clients ?? [];
@@ -222,13 +222,19 @@ export class ConnectedProgramList {
     now: number,
     nodes: readonly NodeSnapshot[],
   ): Promise<void> {
-    const isCountUnchanged = count === listing.count;
+    const isCountUnchanged = count === listing.connectionCount;
     const intervalMs =
-      isCountUnchanged && listing.steady ? LISTING_INTERVAL_MS.steady : LISTING_INTERVAL_MS.changing;
-    if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < intervalMs)) return;
-    Object.assign(listing, { count, steady: isCountUnchanged, askedAt: now, asking: true });
+      isCountUnchanged && listing.isCountSteady ? LISTING_INTERVAL_MS.steady : LISTING_INTERVAL_MS.changing;
+    if (listing.isRequestPending || (listing.askedAt !== undefined && now - listing.askedAt < intervalMs))
+      return;
+    Object.assign(listing, {
+      connectionCount: count,
+      isCountSteady: isCountUnchanged,
+      askedAt: now,
+      isRequestPending: true,
+    });
     const clients = count > MAX_CLIENTS ? [] : await tryListProgramClients(this.monitor, node, nodes);
-    listing.asking = false;
+    listing.isRequestPending = false;
     if (!clients) return;
     listing.clients = clients;
     this.#isStale = true;
@@ -249,17 +255,17 @@ export class ConnectedProgramList {
       const hasQuit = program.goneAt === undefined && !this.#affectedKeys.has(programIdentityKey(program));
       byKey.set(programIdentityKey(program), {
         ...program,
-        connections: {},
+        connectionCountByNode: {},
         goneAt,
         ...(hasQuit && { hasQuit }),
       });
     }
     const earlierConnections = new Map(
-      this.#programs.map((program) => [programIdentityKey(program), program.connections]),
+      this.#programs.map((program) => [programIdentityKey(program), program.connectionCountByNode]),
     );
     for (const program of groupByProgram(this.#listings.values())) {
       const key = programIdentityKey(program);
-      if (Object.keys(program.connections).some((node) => !earlierConnections.get(key)?.[node])) {
+      if (Object.keys(program.connectionCountByNode).some((node) => !earlierConnections.get(key)?.[node])) {
         this.#affectedKeys.delete(key);
         this.#joinedAt.set(key, now);
       }

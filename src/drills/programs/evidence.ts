@@ -2,30 +2,30 @@
 // 1970.
 
 import type {
-  DegradedProgramWork,
-  ProgramIdentity,
-  ProgramImpact,
-  ProgramWorkKind,
-  StalledProgramWork,
+  ClientProgramIdentity,
+  ClientProgramImpact,
+  DegradedWorkload,
+  ProgramCommandKind,
+  StalledWorkload,
   StuckLock,
 } from '../../core/model/observed/program-impact';
 
 /** An error that a piece of work did not get before the fault. */
-export interface NewWorkError {
+export interface NewWorkloadError {
   readonly node: string;
   readonly code: string;
   /**
    * `lasting`: it keeps coming. `suspect`: it was the last reply, and would probably come again. `last`: it was the last
    * reply, but such errors pass.
    */
-  readonly weight: 'lasting' | 'suspect' | 'last';
+  readonly recurrence: 'lasting' | 'suspect' | 'last';
 }
 
 /** One piece of a program's work: a command and key pattern, or all work of a kind, on one shard. */
-export interface WorkEvidence {
+export interface WorkloadEvidence {
   /** Such as `RPUSH orders`. Undefined if the observer only sees that connections are used. */
   readonly label: string | undefined;
-  readonly kind: ProgramWorkKind;
+  readonly kind: ProgramCommandKind;
   readonly shard: number | undefined;
   /**
    * False if the observer cannot be sure that the work is this program's, or that it is still needed. Such work fails
@@ -33,89 +33,92 @@ export interface WorkEvidence {
    */
   readonly isCertain: boolean;
   /** Undefined if the work was not regular before the fault. */
-  readonly baseline: Pick<WorkBaseline, 'perSecond' | 'overdueMs'> | undefined;
+  readonly baseline: Pick<WorkloadBaseline, 'perSecond' | 'stoppedAfterMs'> | undefined;
   /**
    * How the work has been served since the recovery. A client may resend, once, what a task had queued before it died.
    */
-  readonly servedAgain: 'never' | 'once' | 'regularly';
+  readonly servedSinceRecovery: 'never' | 'once' | 'regularly';
   /** For how long the work has not been served, although it could have been. */
-  readonly quietMs: number;
+  readonly unservedMs: number;
   /** When the work was first missed, if it is missing. */
   readonly missedSince: number;
   /** Whether the work has met an error or a broken connection since it was last served. */
   readonly hasFailedSinceServed: boolean;
-  readonly error?: NewWorkError | undefined;
+  readonly error?: NewWorkloadError | undefined;
   /** Set if the work is served, but not as before. */
-  readonly change?: DegradedProgramWork['change'] | undefined;
+  readonly degradation?: DegradedWorkload['change'] | undefined;
   /** Whether the client that carried the work has reached the new master, if only with other work. */
   readonly hasClientMoved: boolean;
   /** Its longest interruption that is over. */
-  readonly outage: { readonly from: number; readonly ms: number };
+  readonly longestOutage: { readonly from: number; readonly ms: number };
   /** The node that served the work last, and one to which the program is connected for it. */
   readonly node: string | undefined;
   readonly connectedTo?: string | undefined;
 }
 
 /** A command or subscription that waits for a master that was replaced, or for unusually long on another node. */
-export interface WaitingCommand extends StalledProgramWork {
+export interface WaitingCommand extends StalledWorkload {
   readonly since: number;
   /** Whether the same work goes on over other connections. */
-  readonly goesOnElsewhere: boolean;
+  readonly continuesOnOtherConnections: boolean;
 }
 
 /** A lock that was taken and released in turn before the fault, and that a program has asked for since the recovery. */
 export interface LockEvidence {
   readonly node: string;
   /** Whether it is too early to tell if it is released again. */
-  readonly isDue: boolean;
-  readonly stuck: StuckLock | undefined;
+  readonly isTooEarlyToJudge: boolean;
+  readonly stuckLock: StuckLock | undefined;
   /** How long the program has waited for it because of the fault. */
-  readonly outage: WorkEvidence['outage'];
+  readonly longestOutage: WorkloadEvidence['longestOutage'];
 }
 
 /** How a program is doing at one moment. */
-export interface ProgramWorkState {
-  readonly work: readonly WorkEvidence[];
-  readonly waits: readonly WaitingCommand[];
+export interface ProgramWorkloadState {
+  readonly workloadEvidence: readonly WorkloadEvidence[];
+  readonly waitingCommands: readonly WaitingCommand[];
   /** Undefined if the observer sees no replies. */
   readonly locks?: readonly LockEvidence[];
   /** Its most frequent work, if it now sends nothing at all. */
-  readonly silentWork?: string | undefined;
+  readonly mainCommandIfIdle?: string | undefined;
 }
 
-export interface ProgramEvidence extends ProgramWorkState {
+export interface ProgramEvidence extends ProgramWorkloadState {
   /**
    * The facts that are measured rather than judged, and the reasons for which the observer may have missed something.
    */
-  readonly facts: ProgramIdentity &
-    Pick<ProgramImpact, 'via' | 'connections' | 'perSecond' | 'refusals' | 'work' | 'clients' | 'behavior'> &
-    Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands' | 'abandonedWrites'> &
+  readonly facts: ClientProgramIdentity &
     Pick<
-      ProgramImpact,
+      ClientProgramImpact,
+      'via' | 'connections' | 'perSecond' | 'refusals' | 'work' | 'clients' | 'behavior'
+    > &
+    Pick<ClientProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands' | 'abandonedWrites'> &
+    Pick<
+      ClientProgramImpact,
       'unreadable' | 'withoutKeys' | 'missingConnections' | 'missingConsumers' | 'suspectedError'
     >;
   /** The labels of the work that it has only done regularly since the fault. */
-  readonly newWork: readonly string[];
+  readonly newCommandLabels: readonly string[];
   /** The program's state when the fault was undone, if it had had all its time to move by then. */
-  readonly stateAtFaultEnd: ProgramWorkState | undefined;
+  readonly stateAtFaultEnd: ProgramWorkloadState | undefined;
   /** The longest time without work in which an interruption may hide, ms. */
-  readonly pauseMs: number;
+  readonly longestIdleMs: number;
   /** Whether work that it is missing may go on under another identity. */
-  readonly hasLookalike?: boolean;
+  readonly mayHaveOtherIdentity?: boolean;
   /** Whether the program may still be moving, or may still read replies on a connection that it has just left. */
-  readonly isMoving: boolean;
-  readonly isLingering: boolean;
+  readonly mayBeReconnecting: boolean;
+  readonly mayReadOldConnection: boolean;
   /** Whether it may have written to this master before the fault. */
-  wroteTo(node: string): boolean;
+  mayHaveWrittenTo(node: string): boolean;
 }
 
 /** The rate and timing of regular work before a fault, with which it is compared afterwards. */
-export interface WorkBaseline {
+export interface WorkloadBaseline {
   readonly perSecond: number;
   /** After a longer silence, the work counts as stopped. */
-  readonly overdueMs: number;
+  readonly stoppedAfterMs: number;
   /** Work that comes later than this was held up. */
-  readonly lateMs: number;
+  readonly lateAfterMs: number;
   /** Whether the work comes so often or so evenly that its gaps measure an interruption. */
   readonly isSteady: boolean;
 }

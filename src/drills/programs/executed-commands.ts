@@ -5,7 +5,7 @@ import type { ServerTarget } from '../../core/redis/dial';
 import { ServerError } from '../../core/redis/reply';
 import { CommandSummary } from '../forwarder/command-summary';
 import { MonitorCommandFeed } from './command-feed';
-import type { ExecutedCommand } from './work/node-sample';
+import type { ExecutedCommand } from './workloads/node-sample';
 
 /** MONITOR costs a server about as much as its output is long. This allows some 4,000 small commands a second. */
 const MONITOR_OUTPUT_BUDGET = { burstBytes: 1024 * 1024, bytesPerMs: 512 };
@@ -63,7 +63,7 @@ export class CommandRecorder {
           if (command.source !== 'lua') monitoredNode.commands.push(summarizeCommand(command, at));
           const allowedBytes =
             MONITOR_OUTPUT_BUDGET.burstBytes + MONITOR_OUTPUT_BUDGET.bytesPerMs * (Date.now() - startedAt);
-          if ((monitoredNode.feed?.bytes ?? 0) > allowedBytes) this.#giveUp(`${node} is too busy`);
+          if ((monitoredNode.feed?.receivedBytes ?? 0) > allowedBytes) this.#giveUp(`${node} is too busy`);
         },
       });
       this.#failureCounts.delete(node);
@@ -86,7 +86,7 @@ export class CommandRecorder {
 }
 
 function summarizeCommand(
-  { name, length, argAt, source, database }: MonitorFeedCommand,
+  { name, argCount: length, argAt, source, database }: MonitorFeedCommand,
   at: number,
 ): ExecutedCommand {
   const command = new CommandSummary(name, length - 1);
@@ -94,5 +94,5 @@ function summarizeCommand(
   // Lines are clipped, so the key behind the text of a script would only show by chance.
   for (let i = 1; i < length && name !== 'EVAL'; i++)
     if (command.needsArgument(i)) command.takeArgument(argAt(i));
-  return { command, source, database };
+  return { command, clientAddress: source, database };
 }

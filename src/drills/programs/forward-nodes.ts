@@ -18,13 +18,14 @@ import type { TrafficLog } from './forwarded/traffic-log';
 import { dialForClient, MASTER_CHECK_INTERVAL_MS, MasterChangeTracker, openTrafficLog } from './forwarding';
 
 /** Access to a topology in which the forwarders' addresses replace those of the nodes. */
-export interface ForwardedAccess extends ProgramConnectionSettings {
+export interface ForwardedConnectionSettings extends ProgramConnectionSettings {
   readonly forwarders: NodeForwarders;
 }
 
 /** Whether a topology's ports are for this machine alone. Otherwise, forwarders would shut out programs elsewhere. */
 export const isPublishedOnlyOnLoopback = ({ monitor }: Application, id: string): boolean =>
-  monitor.store.get(id)?.nodes.every(({ container }) => container?.publishedOn === FORWARDER_HOST) ?? false;
+  monitor.store.get(id)?.nodes.every(({ container }) => container?.publishedHostIp === FORWARDER_HOST) ??
+  false;
 
 /**
  * Puts a forwarder in front of each node, until they are closed, so that drills see the commands and replies of programs.
@@ -33,12 +34,15 @@ export const isPublishedOnlyOnLoopback = ({ monitor }: Application, id: string):
  */
 export async function openNodeForwarders(
   { monitor }: Application,
-  { id, access }: { readonly id: string; readonly access: ProgramConnectionSettings },
+  {
+    id,
+    connectionSettings: access,
+  }: { readonly id: string; readonly connectionSettings: ProgramConnectionSettings },
   command: string | undefined,
   { signal }: OperationContext,
-): Promise<ForwardedAccess> {
+): Promise<ForwardedConnectionSettings> {
   const { info, password, variables } = access;
-  const topology = await monitor.query(id);
+  const topology = await monitor.queryNodesOrThrow(id);
   const issuer = info.tls ? await loadCertificateIssuer(monitor, topology, signal) : undefined;
   const issueCertificate = ({ name, container }: ForwardedNode) =>
     issuer?.issue({ container: container?.name ?? name, name, address: FORWARDER_HOST, index: -1 });
@@ -59,7 +63,10 @@ export async function openNodeForwarders(
   });
   // Replies need no map, but a program may still look up an address that it has from elsewhere.
   const toForwardedNatMap = (natMap: ConnectionInfo['natMap']): ConnectionInfo['natMap'] =>
-    natMap.map(({ inside, outside }) => ({ inside, outside: toForwarderAddress(outside) }));
+    natMap.map(({ announced: inside, reachable: outside }) => ({
+      announced: inside,
+      reachable: toForwarderAddress(outside),
+    }));
   const forwardedInfo: ConnectionInfo = {
     ...info,
     nodes: info.nodes.map(toForwarderAddress),
@@ -87,7 +94,7 @@ const NO_ROUTE_DELAY_MS = 3000;
 const HANDSHAKE_TIMEOUT_MS = 3_600_000;
 
 /** A node that may still be joining its topology. */
-type ForwardedNode = Omit<NodeSnapshot, 'answer'>;
+type ForwardedNode = Omit<NodeSnapshot, 'pollResult'>;
 
 /**
  * A forwarder in front of each node of a topology. Replies are rewritten to lead clients to other forwarders, never to
@@ -126,7 +133,7 @@ class NodeForwarders {
       this.#syncListenersWithContainers(monitor.store.get(topologyId)),
     );
     this.#timer = setInterval(() => {
-      this.#closeSilentLinksOfHealedNodes();
+      this.#closeUnresponsiveLinksOfHealedNodes();
       const topology = monitor.store.get(topologyId);
       this.#syncListenersWithContainers(topology);
       // A forwarder that does not listen cannot see the connections that its port refuses.
@@ -153,7 +160,7 @@ class NodeForwarders {
   async update(topology: TopologySnapshot): Promise<void> {
     this.#lastSnapshot = topology;
     this.#masterTracker.update(topology, Date.now());
-    const addedNodes = [...topology.nodes, ...(topology.joining ?? [])].filter(
+    const addedNodes = [...topology.nodes, ...(topology.joiningNodes ?? [])].filter(
       ({ name }) => !this.#forwarders.has(name),
     );
     if (addedNodes.length === 0) return;
@@ -164,7 +171,7 @@ class NodeForwarders {
 
   async #openForwarder(node: ForwardedNode): Promise<void> {
     const { traffic } = this;
-    const isSentinel = node.intended === 'sentinel';
+    const isSentinel = node.intendedRole === 'sentinel';
     const forwarder = new Forwarder({
       tls: this.issueCertificate(node),
       translation: {
@@ -216,19 +223,19 @@ class NodeForwarders {
   }
 
   #nodeAddressForPort(port: number): ReturnType<AddressTranslation['nodeAddressBehind']> {
-    const { nodes = [], joining = [] } = this.#lastSnapshot ?? {};
+    const { nodes = [], joiningNodes: joining = [] } = this.#lastSnapshot ?? {};
     const node = [...nodes, ...joining].find((one) => this.portFor(one.port) === port);
     const host = node && hostOf(node);
     return node && host ? { host, port: node.port } : undefined;
   }
 
   /** A node that is back resets the connections that it no longer knows. */
-  #closeSilentLinksOfHealedNodes(): void {
+  #closeUnresponsiveLinksOfHealedNodes(): void {
     for (const name of this.#partitionedNodes) {
       if (this.traffic.isCutOffByFault(name)) continue;
       this.#partitionedNodes.delete(name);
       for (const link of this.#forwarders.get(name)?.connectionsTo(name) ?? [])
-        if (link.isSilent) link.close();
+        if (link.isUnresponsive) link.close();
     }
   }
 

@@ -43,9 +43,11 @@ export async function dialForClient(
   handshakeTimeoutMs: number,
 ): Promise<Duplex> {
   const target = monitor.targetTo(id);
-  const address = target && (directRoutesTo(target).find(({ isProven }) => isProven) ?? target.published);
+  const address =
+    target &&
+    (directRoutesTo(target).find(({ isVerified: isProven }) => isProven) ?? target.publishedAddress);
   if (!target || !address) throw new Error(`no route to ${name}`);
-  const tlsIdentity = await target.tls?.();
+  const tlsIdentity = await target.readTlsIdentity?.();
   const socket = await dialTcp(address.host, address.port);
   return tlsIdentity ? startTls(socket, tlsIdentity, handshakeTimeoutMs) : socket;
 }
@@ -83,7 +85,7 @@ export class MasterChangeTracker {
     const formerMasters = new Map([...previousMasters].filter(([, { name }]) => !masterNames.has(name)));
     for (const [shard, master] of currentMasters) {
       const oldMaster = formerMasters.get(shard);
-      this.traffic.commandClassifier.assignSlots(claimedSlotsOf(master));
+      this.traffic.commandClassifier.registerShardSlots(claimedSlotsOf(master));
       if (oldMaster) this.traffic.changeMaster(master.name, at, oldMaster.name);
     }
     for (const node of topology.nodes)
@@ -107,7 +109,7 @@ export async function readKeyState(
   const keyBytes = Buffer.from(key, 'latin1');
   try {
     if (database > 0) await connection.run(['SELECT', String(database)]);
-    const replies = await connection.batchBytes([
+    const replies = await connection.runAllSettledAsBytes([
       ['PTTL', keyBytes],
       ['TYPE', keyBytes],
     ]);

@@ -1,9 +1,9 @@
-import type { ProgramEvidence, ProgramWorkState, WorkEvidence } from './evidence';
+import type { ProgramEvidence, ProgramWorkloadState, WorkloadEvidence } from './evidence';
 
 /** Marks work as having come back and since finished, which the report lists as not judged. */
-const FINISHED_WORK_FIELDS = {
-  servedAgain: 'regularly',
-  quietMs: Number.POSITIVE_INFINITY,
+const FINISHED_WORKLOAD_FIELDS = {
+  servedSinceRecovery: 'regularly',
+  unservedMs: Number.POSITIVE_INFINITY,
   hasFailedSinceServed: false,
 } as const;
 
@@ -13,38 +13,42 @@ const keysInLabel = (label: string): string => label.replace(/^\S+ /, '');
  * Peers that elect a leader may swap roles in a failover. Work that another program has taken up is not missing, as long as
  * the client that carried it works too.
  */
-export const excuseWorkTakenOverByPeers = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
+export const excuseWorkloadsTakenOver = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
   programs.map((program) => {
-    const workTakenOverByOthers = new Set(
-      programs.flatMap((otherProgram) => (otherProgram === program ? [] : otherProgram.newWork)),
+    const workloadsTakenOver = new Set(
+      programs.flatMap((otherProgram) => (otherProgram === program ? [] : otherProgram.newCommandLabels)),
     );
     // Say B kept trying `SET leader … NX`, and now renews that key in place of A.
     // Its SET is not missing work, even if no other program sends it now.
     const hasTakenOver = programs.some(
       (otherProgram) =>
         otherProgram !== program &&
-        otherProgram.work.some(
-          ({ label = '', baseline, servedAgain }) =>
-            baseline && servedAgain !== 'regularly' && program.newWork.includes(label),
+        otherProgram.workloadEvidence.some(
+          ({ label = '', baseline, servedSinceRecovery: servedAgain }) =>
+            baseline && servedAgain !== 'regularly' && program.newCommandLabels.includes(label),
         ),
     );
-    const newKeys = hasTakenOver ? program.newWork.map(keysInLabel) : [];
-    const isHandedOver = ({ label = '', baseline, error, hasClientMoved }: WorkEvidence): boolean =>
-      (workTakenOverByOthers.has(label) || newKeys.includes(keysInLabel(label))) &&
+    const newKeys = hasTakenOver ? program.newCommandLabels.map(keysInLabel) : [];
+    const isHandedOver = ({ label = '', baseline, error, hasClientMoved }: WorkloadEvidence): boolean =>
+      (workloadsTakenOver.has(label) || newKeys.includes(keysInLabel(label))) &&
       baseline !== undefined &&
       !error &&
-      (hasClientMoved || program.newWork.length > 0);
-    if (!program.work.some((one) => isHandedOver(one) && one.servedAgain !== 'regularly')) return program;
-    const excuseWork = ({ work }: ProgramWorkState): WorkEvidence[] =>
-      work.map((item) => {
-        if (isHandedOver(item)) return { ...item, ...FINISHED_WORK_FIELDS };
+      (hasClientMoved || program.newCommandLabels.length > 0);
+    if (!program.workloadEvidence.some((one) => isHandedOver(one) && one.servedSinceRecovery !== 'regularly'))
+      return program;
+    const excuseWorkloads = ({ workloadEvidence }: ProgramWorkloadState): WorkloadEvidence[] =>
+      workloadEvidence.map((item) => {
+        if (isHandedOver(item)) return { ...item, ...FINISHED_WORKLOAD_FIELDS };
         // The program no longer gets the lock.
-        return item.change === 'empty' ? { ...item, change: undefined } : item;
+        return item.degradation === 'empty' ? { ...item, degradation: undefined } : item;
       });
     const { stateAtFaultEnd } = program;
     return {
       ...program,
-      work: excuseWork(program),
-      stateAtFaultEnd: stateAtFaultEnd && { ...stateAtFaultEnd, work: excuseWork(stateAtFaultEnd) },
+      workloadEvidence: excuseWorkloads(program),
+      stateAtFaultEnd: stateAtFaultEnd && {
+        ...stateAtFaultEnd,
+        workloadEvidence: excuseWorkloads(stateAtFaultEnd),
+      },
     };
   });

@@ -51,7 +51,7 @@ export interface ListeningEndpoint {
   readonly endpoint: MasterEndpoint;
   readonly address: Address;
   /** Environment variables that lead programs to the endpoint. */
-  readonly variables: Readonly<Record<string, string>>;
+  readonly envVariables: Readonly<Record<string, string>>;
   readonly warning: Text | undefined;
 }
 
@@ -85,21 +85,24 @@ export function assertValidEndpointOptions(
 /** Puts an address in front of a topology that leads to its current master, until it is closed. @throws Failure, Cancelled */
 export async function openMasterEndpoint(
   { monitor }: Application,
-  { id, access }: { readonly id: string; readonly access: ProgramConnectionSettings },
+  {
+    id,
+    connectionSettings: access,
+  }: { readonly id: string; readonly connectionSettings: ProgramConnectionSettings },
   { host = LOOPBACK, port = 0, program }: MasterEndpointOptions,
   { signal }: OperationContext,
 ): Promise<ListeningEndpoint> {
   const { info, password } = access;
   const certificateNames = [
     CONTAINER_HOST,
-    ...findExternalHosts({ local: true, publishedPortHosts: [] }, { publishOn: host }),
+    ...findExternalHosts({ isLocal: true, publishedPortHosts: [] }, { publishOn: host }),
   ];
   const issuer = info.tls
-    ? await loadCertificateIssuer(monitor, await monitor.query(id), signal, certificateNames)
+    ? await loadCertificateIssuer(monitor, await monitor.queryNodesOrThrow(id), signal, certificateNames)
     : undefined;
   const tls = issuer?.issue({ container: 'endpoint', name: 'endpoint', address: LOOPBACK, index: -1 });
   const createEndpoint = async (): Promise<MasterEndpoint> => {
-    const topology = await monitor.query(id);
+    const topology = await monitor.queryNodesOrThrow(id);
     const master = trustedCurrentMaster(topology);
     if (!master)
       throw new Failure(
@@ -114,7 +117,7 @@ export async function openMasterEndpoint(
   const endpoint = await createEndpoint().catch(async (error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const engine = await monitor.connect();
-    const portOwner = engine.local ? await describePortOwner(engine, [port]) : undefined;
+    const portOwner = engine.isLocal ? await describePortOwner(engine, [port]) : undefined;
     if (!portOwner) throw error;
     const next = text('{0} {1}', portOwner, error.next ?? '');
     throw new Failure(error.what, { why: error.why, next, cause: error });
@@ -132,7 +135,7 @@ export async function openMasterEndpoint(
   return {
     endpoint,
     address,
-    variables: Object.fromEntries(
+    envVariables: Object.fromEntries(
       Object.entries(allVariables).filter(([name]) => !ENDPOINT_BYPASSING_ENV_VARS.includes(name)),
     ),
     warning:
@@ -206,7 +209,7 @@ export class MasterEndpoint {
     await this.#forwarder.close();
   }
 
-  readKey(location: KeyLocation): Promise<KeyTypeAndTtl | undefined> {
+  readKeyTypeAndTtl(location: KeyLocation): Promise<KeyTypeAndTtl | undefined> {
     return readKeyState(this.monitor, this.topologyId, location);
   }
 
@@ -237,7 +240,7 @@ export class MasterEndpoint {
     this.traffic.changeMaster(this.#master.name, at);
     for (const link of this.#forwarder.connectionsTo(oldMasterName)) {
       if (this.oldConnectionsMode === 'close') link.close();
-      if (this.oldConnectionsMode === 'silent') link.silence();
+      if (this.oldConnectionsMode === 'silent') link.makeUnresponsive();
     }
   }
 

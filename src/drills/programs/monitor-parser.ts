@@ -4,7 +4,7 @@ import { CONFIG_ESCAPES } from '../../core/model/quoting';
 import { ServerError } from '../../core/redis/reply';
 
 /** An event on a connection that has sent MONITOR, and may also send CLIENT LIST. */
-export type MonitorEvent =
+export type MonitorFeedEvent =
   | { readonly kind: 'command'; readonly command: MonitorFeedCommand }
   | { readonly kind: 'clients'; readonly clients: readonly ClientListEntry[] }
   | { readonly kind: 'reply'; readonly refusal?: ServerError }
@@ -21,7 +21,7 @@ const decodeEscape = (_: string, hex: string | undefined, char = ''): string =>
   hex === undefined ? (CONFIG_ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(hex, 16));
 
 /** Turns the bytes of a connection that has sent MONITOR into events. */
-export class MonitorParser {
+export class MonitorFeedParser {
   /** How much the server has sent, without its lists of clients. */
   commandBytes = 0;
   /** The beginning of a line that continues in the next chunk. */
@@ -33,8 +33,8 @@ export class MonitorParser {
   /** @param maxCommandBytes the rest of a command's line is skipped; it then has only the words that end before that */
   constructor(private readonly maxCommandBytes = Number.POSITIVE_INFINITY) {}
 
-  push(chunk: Buffer): MonitorEvent[] {
-    const events: MonitorEvent[] = [];
+  push(chunk: Buffer): MonitorFeedEvent[] {
+    const events: MonitorFeedEvent[] = [];
     for (let start = 0; start < chunk.length;) {
       const lineFeed = chunk.indexOf(LINE_FEED, start);
       const end = lineFeed < 0 ? chunk.length : lineFeed;
@@ -56,7 +56,7 @@ export class MonitorParser {
     return events;
   }
 
-  #parseLine(bytes: Buffer, isTruncated: boolean): MonitorEvent | undefined {
+  #parseLine(bytes: Buffer, isTruncated: boolean): MonitorFeedEvent | undefined {
     const clientListLines = this.#clientListLines;
     const command = clientListLines ? undefined : parseCommand(bytes, isTruncated);
     if (command) return { kind: 'command', command };
@@ -94,7 +94,7 @@ function parseCommand(line: Buffer, isTruncated: boolean): MonitorFeedCommand | 
     source,
     database: Number(database),
     name: argAt(0).toUpperCase(),
-    length: quoteOffsets.length / 2,
+    argCount: quoteOffsets.length / 2,
     argAt,
   };
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/model/failure';
-import type { ProgramIdentity, ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramIdentity, ClientProgramImpact } from '../../core/model/observed/program-impact';
 import {
   isProgramClient,
   parseClientList,
@@ -31,7 +31,7 @@ import { SampledProgramLog } from './sampled/program-log';
 import { evidenceFromSamples, isProgramServedSteadily } from './sampled/sampled-evidence';
 import type { ObservationPeriod } from './sampled/sampled-workloads';
 import { MissingScriptDetector } from './script-callers';
-import type { NodeSample } from './work/node-sample';
+import type { NodeSample } from './workloads/node-sample';
 
 /** The time between two samples of a node. */
 const SAMPLE_INTERVAL_MS = 250;
@@ -77,7 +77,7 @@ async function sampleNode(
   nodes: readonly NodeSnapshot[],
 ): Promise<{ sample: Omit<NodeSample, 'missingScriptCallers'>; tookMs: number }> {
   const askedAt = Date.now();
-  const replies = await connection.runAll(SAMPLE_COMMANDS, REPLY_TIMEOUT_MS);
+  const replies = await connection.runAllOrThrow(SAMPLE_COMMANDS, REPLY_TIMEOUT_MS);
   const [clientList = '', commandStatsText = '', errorStatsText = '', replicationText = '', statsText = ''] =
     replies.map(String);
   const replicationInfo = parseInfo(replicationText);
@@ -91,10 +91,10 @@ async function sampleNode(
       isMaster: replicationInfo.get('role') === 'master',
       replicationId: replicationInfo.get('master_replid') ?? node,
       clients: withoutNodeConnections(parseClientList(clientList), nodes),
-      commands: parseCommandCounts(commandStats),
-      refusals: parseRefusalCounts(parseInfo(errorStatsText)),
+      commandStats: parseCommandCounts(commandStats),
+      refusalCountByCode: parseRefusalCounts(parseInfo(errorStatsText)),
       keyspaceMisses: Number(parseInfo(statsText).get('keyspace_misses') ?? 0),
-      errors: parseOtherErrorCounts(parseInfo(errorStatsText)),
+      errorCountByCode: parseOtherErrorCounts(parseInfo(errorStatsText)),
     },
     tookMs: Number(/usec_per_call=([\d.]+)/.exec(clientListStats)?.[1] ?? 0) / 1000,
   };
@@ -108,7 +108,7 @@ interface ProgramObserverOptions {
   /** Whether slots move between shards, so that programs use other nodes than before. */
   readonly movesSlots?: boolean;
   /** The names of the programs to report on; all if omitted. The others still explain the errors that nodes count. */
-  readonly names?: ReadonlySet<string> | undefined;
+  readonly reportedProgramNames?: ReadonlySet<string> | undefined;
 }
 
 /**
@@ -122,7 +122,7 @@ export class ProgramObserver {
   readonly #commandRecorder: CommandRecorder | undefined;
   /** By node id. */
   readonly #scriptDetectors = new Map<string, MissingScriptDetector>();
-  #faultState: Pick<ObservationPeriod, 'faultedMasters' | 'held' | 'workAtFaultEnd'> = {};
+  #faultState: Pick<ObservationPeriod, 'faultedMasters' | 'absentMasters' | 'workloadsAtFaultEnd'> = {};
   #isStopped = false;
   #blockingCommands: ReadonlySet<string> | undefined;
   /** By node id: the earliest time of the node's next sample (performance.now()). */
@@ -139,7 +139,7 @@ export class ProgramObserver {
     this.#programLog = new SampledProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
       this.#shardOf(node),
     );
-    this.#droppedWriteCollector = new DroppedWriteCollector(this.#programLog.succession, monitor.log);
+    this.#droppedWriteCollector = new DroppedWriteCollector(this.#programLog.masterReplacements, monitor.log);
   }
 
   /** Resolves after the first sample, which shows who is connected. Nodes that do not respond are not waited for. */
@@ -152,7 +152,7 @@ export class ProgramObserver {
           shardNodesOf(shard).map(({ name }) => [name, i] as const),
         ),
       );
-    const hasUnreachableNode = topology?.nodes.some(({ answer }) => answer.kind === 'unreachable');
+    const hasUnreachableNode = topology?.nodes.some(({ pollResult }) => pollResult.kind === 'unreachable');
     const timeoutMs = hasUnreachableNode
       ? FIRST_SAMPLE_TIMEOUT_MS.otherwise
       : FIRST_SAMPLE_TIMEOUT_MS.allRespond;
@@ -160,8 +160,8 @@ export class ProgramObserver {
   }
 
   /** Returns how the programs have fared since an event (ms since 1970). */
-  impactsSince(at: number, goneAfterMs?: number): ProgramImpact[] {
-    const period = { at, until: Date.now() };
+  impactsSince(at: number, goneAfterMs?: number): ClientProgramImpact[] {
+    const period = { faultAt: at, until: Date.now() };
     return this.evidenceSince(at, goneAfterMs)
       .map((program) => judgeProgram(program, period))
       .sort(compareImpactsWorstFirst);
@@ -173,7 +173,7 @@ export class ProgramObserver {
    */
   evidenceSince(at: number, goneAfterMs?: number): ProgramEvidence[] {
     const period = { ...this.#periodSince(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
-    return evidenceFromSamples(this.#programLog, this.#droppedWriteCollector.dropped, period).filter(
+    return evidenceFromSamples(this.#programLog, this.#droppedWriteCollector.droppedWrites, period).filter(
       ({ facts }) => this.#isReported(facts),
     );
   }
@@ -201,18 +201,18 @@ export class ProgramObserver {
    * To be called right before masters fall silent. When they continue, they first execute what has been waiting for them,
    * and only a connection that was following their commands before can see whose writes those are.
    */
-  async startWriteTaps(masters: readonly NodeSnapshot[]): Promise<void> {
+  async startMonitoringWrites(masters: readonly NodeSnapshot[]): Promise<void> {
     const usedMasters = masters.filter(({ name }) =>
-      this.#programLog.records.some(({ connections }) => connections.has(name)),
+      this.#programLog.records.some(({ connectionCountByNode: connections }) => connections.has(name)),
     );
     await Promise.all(
       usedMasters.map(async ({ id, name }) => {
         const target = this.monitor.targetTo(id);
         if (!target) return;
         // A connection over the network would not outlast its disconnection.
-        const { address: _, published: __, ...targetWithoutNetwork } = target;
+        const { containerAddress: _, publishedAddress: __, ...targetWithoutNetwork } = target;
         const route = this.options.faultDisconnectsNode ? targetWithoutNetwork : target;
-        await this.#droppedWriteCollector.startTap(name, this.#connectionTo(id, target), route);
+        await this.#droppedWriteCollector.startMonitoring(name, this.#connectionTo(id, target), route);
       }),
     );
   }
@@ -243,21 +243,21 @@ export class ProgramObserver {
    * @param hadTimeToReconnect whether programs have had their time to move to the new master
    */
   endFault(faultAt: number, hadTimeToReconnect: boolean): void {
-    this.#droppedWriteCollector.closeTapsOfCurrentMasters();
+    this.#droppedWriteCollector.stopMonitoringCurrentMasters();
     const until = Date.now();
     const { trackers } = this.#programLog;
     trackers.recoveredAt = Math.min(trackers.recoveredAt, until);
     if (!hadTimeToReconnect) return;
-    const workAtRelease = new Map(
-      this.evidenceSince(faultAt).map(({ facts, work }) => [
+    const workloadsAtRelease = new Map(
+      this.evidenceSince(faultAt).map(({ facts, workloadEvidence }) => [
         programIdentityKey(facts),
-        work.filter(({ label }) => label),
+        workloadEvidence.filter(({ label }) => label),
       ]),
     );
     this.#faultState = {
       ...this.#faultState,
-      workAtFaultEnd: workAtRelease,
-      held: this.#replacedMasters.map((node) => ({ node, until })),
+      workloadsAtFaultEnd: workloadsAtRelease,
+      absentMasters: this.#replacedMasters.map((node) => ({ node, until })),
     };
   }
 
@@ -272,7 +272,7 @@ export class ProgramObserver {
     at: number,
     signal: AbortSignal,
     report: (line: Text) => void = () => {},
-  ): Promise<ProgramImpact[]> {
+  ): Promise<ClientProgramImpact[]> {
     const startedAt = Date.now();
     let stableSince = startedAt;
     const hasObservedProgram = this.impactsSince(at).some(wasProgramActive);
@@ -306,7 +306,7 @@ export class ProgramObserver {
 
   get #replacedMasters(): string[] {
     return (this.#faultState.faultedMasters ?? []).filter(
-      (node) => this.#programLog.succession.replacedAt(node) !== undefined,
+      (node) => this.#programLog.masterReplacements.replacedAt(node) !== undefined,
     );
   }
 
@@ -315,8 +315,8 @@ export class ProgramObserver {
     this.#commandRecorder?.dropNode(node);
   }
 
-  #isReported({ name }: ProgramIdentity): boolean {
-    return this.options.names?.has(name) ?? true;
+  #isReported({ name }: ClientProgramIdentity): boolean {
+    return this.options.reportedProgramNames?.has(name) ?? true;
   }
 
   #shardOf(node: string): number {
@@ -324,11 +324,11 @@ export class ProgramObserver {
   }
 
   #periodSince(at: number): ObservationPeriod {
-    return { at, until: Date.now(), shardOf: (node) => this.#shardOf(node), ...this.#faultState };
+    return { faultAt: at, until: Date.now(), shardOf: (node) => this.#shardOf(node), ...this.#faultState };
   }
 
   #connectionTo(id: string, target: ServerTarget): NodeConnection {
-    return this.#connections.to(
+    return this.#connections.connectionTo(
       id,
       this.options.faultDisconnectsNode ? withNetworkRoutesOnly(target) : target,
     );
@@ -340,7 +340,7 @@ export class ProgramObserver {
     const nodes = this.monitor.store.get(this.topologyId)?.nodes ?? [];
     for (const { name, container } of nodes) if (container?.state !== 'running') this.#markUnreachable(name);
     const dueNodes = nodes.filter(
-      ({ id, intended, container }) =>
+      ({ id, intendedRole: intended, container }) =>
         intended !== 'sentinel' && container?.state === 'running' && (this.#nextSampleAt.get(id) ?? 0) <= now,
     );
     await Promise.all(dueNodes.map((node) => this.#sampleAndRecord(node, nodes)));
@@ -357,9 +357,13 @@ export class ProgramObserver {
       const connection = this.#connectionTo(id, target);
       const { sample: nodeSample, tookMs } = await sampleNode(connection, name, nodes);
       // The reply is long, so it is only asked for when it matters.
-      if (nodeSample.clients.some(({ blocked, command }) => blocked && !KNOWN_BLOCKING_COMMANDS.has(command)))
+      if (
+        nodeSample.clients.some(
+          ({ isBlocked: blocked, command }) => blocked && !KNOWN_BLOCKING_COMMANDS.has(command),
+        )
+      )
         this.#blockingCommands ??= parseBlockingCommands(
-          (await connection.batch([['COMMAND']], REPLY_TIMEOUT_MS))[0],
+          (await connection.runAllSettled([['COMMAND']], REPLY_TIMEOUT_MS))[0],
         );
       if (this.#isStopped) return;
       const detector = getOrCreate(
@@ -368,18 +372,18 @@ export class ProgramObserver {
         () => new MissingScriptDetector(this.monitor.log),
       );
       const missingScriptCallers = await detector.findCallersOfMissingScripts(
-        nodeSample.refusals.get('NOSCRIPT') ?? 0,
+        nodeSample.refusalCountByCode.get('NOSCRIPT') ?? 0,
         connection,
         target,
       );
       const isUsedByPrograms =
-        nodeSample.clients.some(isProgramClient) && !this.#programLog.succession.isStaleMaster(name);
+        nodeSample.clients.some(isProgramClient) && !this.#programLog.masterReplacements.isStaleMaster(name);
       const executedCommands = this.#commandRecorder?.takeCommands(name, target, isUsedByPrograms);
       const sample = {
         ...nodeSample,
         monitoredCommands: executedCommands,
         missingScriptCallers,
-        waiting: this.#blockingCommands,
+        blockingCommands: this.#blockingCommands,
       };
       await this.#droppedWriteCollector.addSample(
         sample,

@@ -1,4 +1,4 @@
-import type { ProgramIdentity } from '../../core/model/observed/program-impact';
+import type { ClientProgramIdentity } from '../../core/model/observed/program-impact';
 import type { ClientListEntry } from '../../core/model/parse/client-list';
 import {
   type Guard,
@@ -12,9 +12,9 @@ import { PROGRAM_IDENTITY_GUARDS } from '../../core/stored/program-reports';
 import { bullQueueOf } from './bullmq';
 
 /** A program that is connected now, or was until a failure. */
-export interface ConnectedProgram extends ProgramIdentity {
+export interface ConnectedProgram extends ClientProgramIdentity {
   /** The number of its connections by the name of the node. */
-  readonly connections: Readonly<Record<string, number>>;
+  readonly connectionCountByNode: Readonly<Record<string, number>>;
   /** Since when no responding node has listed it, ms since 1970. */
   readonly goneAt?: number;
   /** Set if it has left although none of its nodes had failed, so it was probably ended on purpose. */
@@ -24,7 +24,12 @@ export interface ConnectedProgram extends ProgramIdentity {
 }
 
 /** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
-export const programIdentityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
+export const programIdentityOf = ({
+  name,
+  library,
+  user,
+  host,
+}: ClientProgramIdentity): ClientProgramIdentity => ({
   name: bullQueueOf(name)?.connectionNamePrefix ?? name,
   library,
   user,
@@ -32,31 +37,31 @@ export const programIdentityOf = ({ name, library, user, host }: ProgramIdentity
 });
 
 /** Equal for the connections of one program. */
-export const programIdentityKey = ({ name, library, user, host }: ProgramIdentity): string =>
+export const programIdentityKey = ({ name, library, user, host }: ClientProgramIdentity): string =>
   JSON.stringify([name, library, user, host]);
 
 /** Turns the connections of each node into programs. */
 export function groupByProgram(
   nodes: Iterable<{ readonly node: string; readonly clients: readonly ClientListEntry[] }>,
 ): ConnectedProgram[] {
-  const programs = new Map<string, ConnectedProgram & { connections: Record<string, number> }>();
+  const programs = new Map<string, ConnectedProgram & { connectionCountByNode: Record<string, number> }>();
   for (const { node, clients } of nodes)
     for (const client of clients) {
       const identity = programIdentityOf(client);
       const key = programIdentityKey(identity);
-      const program = programs.get(key) ?? { ...identity, connections: {} };
-      program.connections[node] = (program.connections[node] ?? 0) + 1;
+      const program = programs.get(key) ?? { ...identity, connectionCountByNode: {} };
+      program.connectionCountByNode[node] = (program.connectionCountByNode[node] ?? 0) + 1;
       programs.set(key, client.isLibraryUnknown ? { ...program, isLibraryUnknown: true } : program);
     }
   return [...programs.values()];
 }
 
 /** Equal for programs that an old server cannot tell apart. */
-export const programKeyWithoutLibrary = (program: ProgramIdentity): string =>
+export const programKeyWithoutLibrary = (program: ClientProgramIdentity): string =>
   programIdentityKey({ ...program, library: '' });
 
 /** Whether two identities are equal, or differ only in that one of them has no library. */
-export const mayBeSameProgram = (a: ProgramIdentity, b: ProgramIdentity): boolean =>
+export const mayBeSameProgram = (a: ClientProgramIdentity, b: ClientProgramIdentity): boolean =>
   programKeyWithoutLibrary(a) === programKeyWithoutLibrary(b) &&
   (a.library === b.library || a.library === '' || b.library === '');
 
@@ -65,6 +70,6 @@ export const isConnectedProgramList: Guard = listOf(
   objectWith<ConnectedProgram>({
     ...PROGRAM_IDENTITY_GUARDS,
     goneAt: optional(isNumber),
-    connections: recordWithValues(isNumber),
+    connectionCountByNode: recordWithValues(isNumber),
   }),
 );

@@ -1,10 +1,10 @@
 import { formatCount, formatDuration } from '../../core/model/format';
 import {
-  type DegradedProgramWork,
+  type ClientProgramIdentity,
+  type ClientProgramImpact,
+  type DegradedWorkload,
   PROGRAM_OUTCOMES,
-  type ProgramIdentity,
-  type ProgramImpact,
-  type StoppedProgramWork,
+  type StoppedWorkload,
   type StuckLock,
 } from '../../core/model/observed/program-impact';
 import { TERMINAL_CLIENT_NAME } from '../../core/model/parse/client-list';
@@ -15,11 +15,11 @@ import { bullQueueOf } from './bullmq';
 export const MIN_NOTICEABLE_OUTAGE_MS = 700;
 
 /** Whether a program has had its time to recover, and still asks in vain for a lock. */
-export const isBlockedByStuckLock = ({ stuckLocks = [], cutShort }: ProgramImpact): boolean =>
+export const isBlockedByStuckLock = ({ stuckLocks = [], cutShort }: ClientProgramImpact): boolean =>
   !cutShort && stuckLocks.some(({ state }) => state !== 'held');
 
 /** Whether a program got through an event: `survived` only if it was seen to work again, and nothing speaks against it. */
-export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 'unknown' {
+export function programVerdict(program: ClientProgramImpact): 'survived' | 'failed' | 'unknown' {
   const { outcome, hung, lostWrites, possiblyLostWrites, missingConnections, suspectedError, name } = program;
   if (
     (outcome === 'gone' && !program.cutShort && !program.isAmbiguous) ||
@@ -46,26 +46,27 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
   return isInconclusive ? 'unknown' : 'survived';
 }
 
-const severityRankOf = (program: ProgramImpact): number =>
+const severityRankOf = (program: ClientProgramImpact): number =>
   PROGRAM_OUTCOMES.indexOf(program.outcome) +
   (programVerdict(program) === 'failed' ? 0 : PROGRAM_OUTCOMES.length);
 
 /** Sorts programs by how they fared. */
-export const compareImpactsWorstFirst = (a: ProgramImpact, b: ProgramImpact): number =>
+export const compareImpactsWorstFirst = (a: ClientProgramImpact, b: ClientProgramImpact): number =>
   severityRankOf(a) - severityRankOf(b) || b.silentMs - a.silentMs;
 
 /** Whether anything is known about a program, beyond that it was connected. */
-export function wasProgramActive(program: ProgramImpact): boolean {
+export function wasProgramActive(program: ClientProgramImpact): boolean {
   const { outcome, lostWrites, possiblyLostWrites, stuckLocks } = program;
   return outcome !== 'idle' || Boolean(lostWrites || possiblyLostWrites || stuckLocks);
 }
 
 /** Whether a program that was working did not survive, or may not have. */
-export const hasFailedOrUncertainProgram = (programs: readonly ProgramImpact[]): boolean =>
+export const hasFailedOrUncertainProgram = (programs: readonly ClientProgramImpact[]): boolean =>
   programs.some((one) => wasProgramActive(one) && programVerdict(one) !== 'survived');
 
 /** Whether a program has neither a client name nor a command to be called by. */
-export const isUnnamedProgram = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
+export const isUnnamedProgram = ({ name, command }: ClientProgramIdentity): boolean =>
+  name === '' && !command;
 
 /** go-redis adds the version of Go to its name, as in `go-redis(,go1.26.3)`. */
 const withoutGoVersion = (library: string): string => library.replace(/\(,go[^)]*\)/, '');
@@ -73,7 +74,7 @@ const withoutGoVersion = (library: string): string => library.replace(/\(,go[^)]
 const libraryName = (library: string): string => withoutGoVersion(library).split(' ', 1)[0] ?? '';
 
 /** The name that a program gave itself, or the best there is. */
-export function programDisplayName({ name, command, library, host }: ProgramIdentity): Text | string {
+export function programDisplayName({ name, command, library, host }: ClientProgramIdentity): Text | string {
   const queue = bullQueueOf(name)?.queue;
   if (queue !== undefined) return text('BullMQ queue {0}', queue);
   if (name === TERMINAL_CLIENT_NAME) return text('your terminal');
@@ -89,7 +90,7 @@ const LAUNCHER_PATTERN =
   /^(?:(?:ba|da|z)?sh|env|node|python[\d.]*|php[\d.]*|ruby|java|(?:run|start|(?:docker-)?entrypoint)\.(?:sh|cmd|bat))$/;
 
 /** Whether a program's only name is a generic command such as `java` or `run.sh`. */
-export const hasOnlyLauncherName = ({ name, command = '' }: ProgramIdentity): boolean =>
+export const hasOnlyLauncherName = ({ name, command = '' }: ClientProgramIdentity): boolean =>
   name === '' && command.split(' ').every((word) => LAUNCHER_PATTERN.test(word));
 
 /**
@@ -97,14 +98,14 @@ export const hasOnlyLauncherName = ({ name, command = '' }: ProgramIdentity): bo
  * it.
  */
 export function programSentenceSubject(
-  program: ProgramIdentity,
-  programs: readonly ProgramIdentity[],
+  program: ClientProgramIdentity,
+  programs: readonly ClientProgramIdentity[],
 ): Text | string {
   if (hasOnlyLauncherName(program)) {
     if (program.builtWith) return text('Your {0} program', program.builtWith);
     if (programs.length === 1) return text('Your program');
   }
-  const libraryOf = ({ library }: ProgramIdentity): string => libraryName(library);
+  const libraryOf = ({ library }: ClientProgramIdentity): string => libraryName(library);
   const library = libraryOf(program);
   const similarPrograms = programs.filter(
     (one) => library === '' || (isUnnamedProgram(one) && libraryOf(one) === library),
@@ -114,61 +115,62 @@ export function programSentenceSubject(
 }
 
 /** The most work items that a sentence names. */
-const MAX_LISTED_WORK_ITEMS = 3;
+const MAX_LISTED_COMMANDS = 3;
 
-export const formatWorkList = (labels: readonly string[]): Text | string =>
-  labels.length > MAX_LISTED_WORK_ITEMS
+export const formatCommandList = (labels: readonly string[]): Text | string =>
+  labels.length > MAX_LISTED_COMMANDS
     ? text(
         '{0} and {1} more',
-        labels.slice(0, MAX_LISTED_WORK_ITEMS).join(', '),
-        labels.length - MAX_LISTED_WORK_ITEMS,
+        labels.slice(0, MAX_LISTED_COMMANDS).join(', '),
+        labels.length - MAX_LISTED_COMMANDS,
       )
     : labels.join(', ');
 
 /** Which work keeps a program from having survived, if that is known. */
-export function describeWorkProblems(program: ProgramImpact): Text[] {
+export function describeWorkloadProblems(program: ClientProgramImpact): Text[] {
   const {
     ending,
     node,
     refusals,
-    stoppedWork = [],
-    changedWork = [],
-    missingWork: [firstMissingWork] = [],
+    stoppedWork: stoppedWorkloads = [],
+    changedWork: degradedWorkloads = [],
+    missingWork: [firstMissingCommand] = [],
   } = program;
   const code = refusals.findLast((refusal) => refusal.node === node)?.code;
   if (ending === 'refused')
-    return firstMissingWork && code ? [text('{0} now gets {1}', firstMissingWork, code)] : [];
+    return firstMissingCommand && code ? [text('{0} now gets {1}', firstMissingCommand, code)] : [];
   if (program.limitedWork)
     return [
       text(
         '{0} was not judged, because the drill’s own requests hit a rate limit',
-        formatWorkList(program.limitedWork),
+        formatCommandList(program.limitedWork),
       ),
     ];
   const problems = program.stuckLocks?.map(describeStuckLock) ?? [
-    ...stoppedWork.map(describeStoppedWork),
-    ...changedWork.map(describeChangedWork),
+    ...stoppedWorkloads.map(describeStoppedWorkload),
+    ...degradedWorkloads.map(describeDegradedWorkload),
   ];
-  return problems.slice(0, MAX_LISTED_WORK_ITEMS);
+  return problems.slice(0, MAX_LISTED_COMMANDS);
 }
 
 /** What happened to a program, in a few words. */
-function describeOutcome(program: ProgramImpact): Text {
+function describeOutcome(program: ClientProgramImpact): Text {
   const { outcome, node = '?', hung, missingConnections, suspectedError } = program;
-  const missingWork = formatWorkList(program.missingWork ?? []);
-  const problems = joinTexts(describeWorkProblems(program), '; ');
+  const missingCommands = formatCommandList(program.missingWork ?? []);
+  const problems = joinTexts(describeWorkloadProblems(program), '; ');
   if (outcome === 'idle' && !program.stuckLocks) return text('sent too little, so the effect is unknown');
   if (program.isAmbiguous)
     return text(
       'cannot be told from another program, because servers before Redis 7.2 do not list client libraries',
     );
   if (program.cutShort && !hung) return text('the drill ended too early to tell whether it recovers');
-  if (outcome === 'gone') return describeUnrecoveredProgram(program, missingWork, problems);
+  if (outcome === 'gone') return describeUnrecoveredProgram(program, missingCommands, problems);
   if (hung) return text('hung until the fault was undone');
   if (program.unreadable) return text('its traffic could not be analyzed, so the effect is unknown');
   if (suspectedError) return text('may still get {0} errors from {1}', suspectedError, node);
   if (problems) return problems;
-  if (missingWork) return text('may not have resumed sending {0}: no such command was seen', missingWork);
+  if (missingCommands)
+    return text('may not have resumed sending {0}: no such command was seen', missingCommands);
   if (program.missingConsumers)
     return text('back on {0}, but with fewer connections waiting for data than before', node);
   if (missingConnections) return text('back on {0}, but without {1} connections', node, missingConnections);
@@ -179,8 +181,8 @@ function describeOutcome(program: ProgramImpact): Text {
 }
 
 function describeUnrecoveredProgram(
-  program: ProgramImpact,
-  missingWork: Text | string,
+  program: ClientProgramImpact,
+  missingCommands: Text | string,
   problems: Text | undefined,
 ): Text {
   const { node = '?', ending, refusals, silentMs } = program;
@@ -188,8 +190,13 @@ function describeUnrecoveredProgram(
   if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', duration);
   if (ending === 'stopped' && problems) return text('not back after {0}: {1}', duration, problems);
   if (ending === 'stopped' && program.missingConsumers)
-    return text('not back after {0}: fewer of its connections send {1} than before', duration, missingWork);
-  if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', duration, missingWork);
+    return text(
+      'not back after {0}: fewer of its connections send {1} than before',
+      duration,
+      missingCommands,
+    );
+  if (ending === 'stopped')
+    return text('not back after {0}: it no longer sends {1}', duration, missingCommands);
   if (ending === 'silent' && program.waited?.some(({ on }) => on === 'oldMaster'))
     return text('not back after {0}: it still waits for the old master', duration);
   if (ending === 'silent')
@@ -204,7 +211,7 @@ function describeUnrecoveredProgram(
   return program.missingWork?.[0] ? text('{0}, such as {1}', message, program.missingWork[0]) : message;
 }
 
-function lostWritesCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
+function lostWritesCell({ lostWrites, possiblyLostWrites = 0 }: ClientProgramImpact): Text | string {
   return lostWrites === undefined ? text('unknown') : formatCountRange(lostWrites, possiblyLostWrites);
 }
 
@@ -215,7 +222,7 @@ export function formatCountRange(certain: number, possible: number): Text | stri
   return text('{0} to {1}', formatCount(certain), formatCount(certain + possible));
 }
 
-function describeLostWrites({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
+function describeLostWrites({ lostWrites, possiblyLostWrites }: ClientProgramImpact): Text {
   if (lostWrites && possiblyLostWrites)
     return text(
       'lost {0} to {1} acknowledged writes',
@@ -229,7 +236,7 @@ function describeLostWrites({ lostWrites, possiblyLostWrites }: ProgramImpact): 
 }
 
 /** What happened to a program, on one line that follows its name. */
-export function summarizeProgramImpact(program: ProgramImpact): Text {
+export function summarizeProgramImpact(program: ClientProgramImpact): Text {
   const { outcome, silentMs } = program;
   if (!wasProgramActive(program)) return describeOutcome(program);
   return outcome === 'back' && !program.isAmbiguous
@@ -254,20 +261,24 @@ const PROGRAM_COLUMNS = [
 ];
 
 /** Describes the library, user and host of a program's connections. */
-export const describeProgramIdentity = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
+export const describeProgramIdentity = ({
+  library,
+  user,
+  host,
+}: ClientProgramIdentity): (Text | string)[] => [
   ...(library === '' ? [] : [withoutGoVersion(library)]),
   ...(user === '' || user === 'default' ? [] : [text('as {0}', user)]),
   text('from {0}', host),
 ];
 
 /** The connections of a program: how many, with which library, as whom and from where. */
-const describeConnections = (count: number, program: ProgramIdentity): Text | string =>
+const describeConnections = (count: number, program: ClientProgramIdentity): Text | string =>
   joinTexts([`${count}`, ...describeProgramIdentity(program)], ' · ') ?? '';
 
 /** One program in a report, with a cell for each of {@link PROGRAM_COLUMNS}. */
 export function programImpactRow(
-  program: ProgramImpact,
-  programs: readonly ProgramImpact[] = [program],
+  program: ClientProgramImpact,
+  programs: readonly ClientProgramImpact[] = [program],
 ): (Text | string)[] {
   const { connections, perSecond, outcome, silentMs, pauseMs = MIN_NOTICEABLE_OUTAGE_MS, refusals } = program;
   const interruption =
@@ -291,12 +302,19 @@ export function programImpactRow(
   ];
 }
 
-function unjudgedCell(program: ProgramImpact): Text | string {
-  const { unjudgedWork, limitedWork, abandonedWrites, withoutKeys } = program;
+function unjudgedCell(program: ClientProgramImpact): Text | string {
+  const {
+    unjudgedWork: unjudgedCommands,
+    limitedWork: rateLimitedCommands,
+    abandonedWrites,
+    withoutKeys,
+  } = program;
   const parts = [
     ...(withoutKeys ? [text('its keys, because MONITOR could not be used')] : []),
-    ...(unjudgedWork ? [text('too rare, or finished: {0}', formatWorkList(unjudgedWork))] : []),
-    ...(limitedWork ? [text('behind a rate limit: {0}', formatWorkList(limitedWork))] : []),
+    ...(unjudgedCommands ? [text('too rare, or finished: {0}', formatCommandList(unjudgedCommands))] : []),
+    ...(rateLimitedCommands
+      ? [text('behind a rate limit: {0}', formatCommandList(rateLimitedCommands))]
+      : []),
     ...(abandonedWrites
       ? [text('{0} writes that it left behind on the old master', formatCount(abandonedWrites))]
       : []),
@@ -305,7 +323,7 @@ function unjudgedCell(program: ProgramImpact): Text | string {
 }
 
 /** The table of a report, without the columns that would be empty. */
-export function programImpactTable(programs: readonly ProgramImpact[]): {
+export function programImpactTable(programs: readonly ClientProgramImpact[]): {
   readonly head: readonly Text[];
   readonly rows: readonly (readonly (Text | string)[])[];
 } {
@@ -336,7 +354,7 @@ const FORWARDED_METHOD_TEXT = text(
   'Programs whose connections passed through Topology Lab were judged by their commands and replies; values are not kept. Writes that a replaced master acknowledged count as lost. If the reply took 200 ms or more, or the command may have changed nothing, they count as possibly lost.',
 );
 
-export function describeObservationMethod(programs: readonly ProgramImpact[]): Text {
+export function describeObservationMethod(programs: readonly ClientProgramImpact[]): Text {
   if (!programs.some(({ via }) => via)) return SAMPLED_METHOD_TEXT;
   if (programs.every(({ via }) => via)) return FORWARDED_METHOD_TEXT;
   return joinTexts([FORWARDED_METHOD_TEXT, SAMPLED_METHOD_TEXT], ' ');
@@ -357,16 +375,16 @@ const describeStuckLock = (lock: StuckLock): Text =>
     : text('{0} stays locked by one client, and {1}', lock.key, describeExpiry(lock));
 
 /** Such as "RPUSH orders ran 10 times a second, and never again". */
-function describeStoppedWork({ work, perSecond }: StoppedProgramWork): Text {
+function describeStoppedWorkload({ work: commandLabel, perSecond }: StoppedWorkload): Text {
   return perSecond >= 1.5
-    ? text('{0} ran {1} times a second, and never again', work, formatCount(Math.round(perSecond)))
-    : text('{0} ran every {1}, and never again', work, formatDuration(Math.round(1000 / perSecond)));
+    ? text('{0} ran {1} times a second, and never again', commandLabel, formatCount(Math.round(perSecond)))
+    : text('{0} ran every {1}, and never again', commandLabel, formatDuration(Math.round(1000 / perSecond)));
 }
 
-function describeChangedWork({ work, change }: DegradedProgramWork): Text {
-  if (change === 'slower') return text('{0} runs far less often than before', work);
-  if (change === 'silent') return text('{0} no longer gets messages', work);
+function describeDegradedWorkload({ work: commandLabel, change }: DegradedWorkload): Text {
+  if (change === 'slower') return text('{0} runs far less often than before', commandLabel);
+  if (change === 'silent') return text('{0} no longer gets messages', commandLabel);
   return change === 'empty'
-    ? text('{0} now gets only empty replies', work)
-    : text('{0} now gets only errors', work);
+    ? text('{0} now gets only empty replies', commandLabel)
+    : text('{0} now gets only errors', commandLabel);
 }

@@ -1,9 +1,9 @@
 import { formatCount, formatDuration } from '../../core/model/format';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import {
   compareImpactsWorstFirst,
-  describeWorkProblems,
+  describeWorkloadProblems,
   hasOnlyLauncherName,
   isBlockedByStuckLock,
   isUnnamedProgram,
@@ -17,12 +17,12 @@ import {
 /** A headline names this many programs. */
 const MAX_NAMED_PROGRAMS = 3;
 
-const nameInSentence = (program: ProgramImpact): Text | string =>
+const nameInSentence = (program: ClientProgramImpact): Text | string =>
   program.builtWith && hasOnlyLauncherName(program)
     ? text('your {0} program', program.builtWith)
     : programDisplayName(program);
 
-function formatProgramNames(programs: readonly ProgramImpact[]): Text | string {
+function formatProgramNames(programs: readonly ClientProgramImpact[]): Text | string {
   const names = joinTexts(programs.slice(0, MAX_NAMED_PROGRAMS).map(nameInSentence), ', ') ?? '';
   return programs.length > MAX_NAMED_PROGRAMS
     ? text('{0} and {1} more', names, programs.length - MAX_NAMED_PROGRAMS)
@@ -33,7 +33,7 @@ function formatProgramNames(programs: readonly ProgramImpact[]): Text | string {
 function describeLostWritesBriefly({
   lostWrites = 0,
   possiblyLostWrites = 0,
-}: ProgramImpact): Text | undefined {
+}: ClientProgramImpact): Text | undefined {
   const minLost = formatCount(lostWrites);
   const maxLost = formatCount(lostWrites + possiblyLostWrites);
   if (lostWrites === 0)
@@ -47,7 +47,7 @@ function describeLostWritesBriefly({
  * Such as "shop hung for 37 s." If the program lost writes, the time includes the period in which a replaced master
  * answered it.
  */
-function failureSentence(program: ProgramImpact, programs: readonly ProgramImpact[]): Text {
+function failureSentence(program: ClientProgramImpact, programs: readonly ClientProgramImpact[]): Text {
   const { outcome, cutShort, hung, silentMs, pauseMs = MIN_NOTICEABLE_OUTAGE_MS } = program;
   const name = programSentenceSubject(program, programs);
   const loss = describeLostWritesBriefly(program);
@@ -69,13 +69,13 @@ function failureSentence(program: ProgramImpact, programs: readonly ProgramImpac
     : text('{0} hung until the fault was undone.', name);
 }
 
-const workProblemSentences = (program: ProgramImpact): Text[] =>
+const workloadProblemSentences = (program: ClientProgramImpact): Text[] =>
   program.cutShort || program.isAmbiguous
     ? []
-    : describeWorkProblems(program).map((one) => text('{0}.', one));
+    : describeWorkloadProblems(program).map((one) => text('{0}.', one));
 
 /** Sums up what happened to all programs, the worst first. */
-export function summarizePrograms(programs: readonly ProgramImpact[]): Text {
+export function summarizePrograms(programs: readonly ClientProgramImpact[]): Text {
   const activePrograms = programs.filter(wasProgramActive);
   const [firstActiveProgram] = activePrograms;
   if (!firstActiveProgram) return text('None of your programs was using the topology.');
@@ -86,7 +86,7 @@ export function summarizePrograms(programs: readonly ProgramImpact[]): Text {
   const [failedInDetail, otherFailed] =
     failed.length > 2 ? [failed.slice(0, 1), failed.slice(1)] : [failed, []];
   const sentences = [
-    ...failedInDetail.flatMap((one) => [failureSentence(one, programs), ...workProblemSentences(one)]),
+    ...failedInDetail.flatMap((one) => [failureSentence(one, programs), ...workloadProblemSentences(one)]),
     otherFailed.length > 0 &&
       text('{0} more programs failed: {1}.', otherFailed.length, formatProgramNames(otherFailed)),
     uncertainPrograms.length > 0 &&
@@ -94,36 +94,38 @@ export function summarizePrograms(programs: readonly ProgramImpact[]): Text {
         'It is not certain that {0} came back without losing anything.',
         formatProgramNames(uncertainPrograms),
       ),
-    ...(uncertainPrograms.length === 1 ? uncertainPrograms.flatMap(workProblemSentences) : []),
+    ...(uncertainPrograms.length === 1 ? uncertainPrograms.flatMap(workloadProblemSentences) : []),
   ].filter((sentence) => sentence !== false);
   const [first, ...more] = sentences;
   if (first) return (more.length > 0 && joinTexts(sentences, ' ')) || first;
   const successSentence = describeSurvivedPrograms(activePrograms, programs, firstActiveProgram);
-  const unjudgedWorkLabels = [...new Set(activePrograms.flatMap(({ unjudgedWork = [] }) => unjudgedWork))];
+  const unjudgedLabels = [
+    ...new Set(activePrograms.flatMap(({ unjudgedWork: unjudgedCommands = [] }) => unjudgedCommands)),
+  ];
   const unjudgedList =
-    unjudgedWorkLabels.slice(0, MAX_NAMED_PROGRAMS).join(', ') +
-    (unjudgedWorkLabels.length > MAX_NAMED_PROGRAMS ? ', …' : '');
+    unjudgedLabels.slice(0, MAX_NAMED_PROGRAMS).join(', ') +
+    (unjudgedLabels.length > MAX_NAMED_PROGRAMS ? ', …' : '');
   const caveats = [
     ...(activePrograms.some(mayMissMessages)
       ? [text('Messages that subscribers missed are not counted.')]
       : []),
-    ...(unjudgedWorkLabels.length > 0
+    ...(unjudgedLabels.length > 0
       ? [text('Work that did not run again was not judged: {0}.', unjudgedList)]
       : []),
   ];
   return (caveats.length > 0 && joinTexts([successSentence, ...caveats], ' ')) || successSentence;
 }
 
-const mayMissMessages = ({ work = [], silentMs }: ProgramImpact): boolean =>
-  silentMs > 0 && work.some((one) => /^[PS]?SUBSCRIBE /.test(one));
+const mayMissMessages = ({ work: commandLabels = [], silentMs }: ClientProgramImpact): boolean =>
+  silentMs > 0 && commandLabels.some((one) => /^[PS]?SUBSCRIBE /.test(one));
 
 /**
  * @param activePrograms the programs that were seen working, and came back; `firstActiveProgram` is the first of them
  */
 function describeSurvivedPrograms(
-  activePrograms: readonly ProgramImpact[],
-  programs: readonly ProgramImpact[],
-  firstActiveProgram: ProgramImpact,
+  activePrograms: readonly ClientProgramImpact[],
+  programs: readonly ClientProgramImpact[],
+  firstActiveProgram: ClientProgramImpact,
 ): Text {
   if (activePrograms.some((one) => isUnnamedProgram(one) && one.connections > 1))
     return text(

@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { Failure, warnOnError } from '../../core/model/failure';
 import { outageOf } from '../../core/model/health/outage';
-import type { ProgramsReport } from '../../core/model/observed/program-impact';
+import type { ClientImpactReport } from '../../core/model/observed/program-impact';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -22,14 +22,14 @@ export async function runWhileObservingPrograms<T>(
   app: Application,
   topology: TopologySnapshot,
   cause: Text,
-  { onProgramImpacts, signal, step }: OperationContext,
+  { onProgramImpacts, signal, reportStep: step }: OperationContext,
   action: () => Promise<T>,
   { slotsMove = false } = {},
 ): Promise<T> {
   const observer = new ProgramObserver(app.monitor, topology.id, { movesSlots: slotsMove });
   await observer.start();
   const startedAt = Date.now();
-  const recordImpacts = (programs: ProgramsReport['programs']) =>
+  const recordImpacts = (programs: ClientImpactReport['programs']) =>
     addReportToActivity(app, topology, { at: startedAt, cause, shape: topology.shape, programs });
   if (!onProgramImpacts)
     return action().finally(() => {
@@ -56,7 +56,7 @@ export async function runWhileObservingPrograms<T>(
 function addReportToActivity(
   { activity }: Application,
   { id }: TopologySnapshot,
-  report: ProgramsReport,
+  report: ClientImpactReport,
 ): void {
   const { programs, cause } = report;
   if (!programs.some(wasProgramActive)) return;
@@ -87,7 +87,7 @@ export async function watchProgramsUntilNextFailure(
   app: Application,
   topology: TopologySnapshot,
   signal: AbortSignal,
-): Promise<ProgramsReport> {
+): Promise<ClientImpactReport> {
   const { monitor } = app;
   const watcherId = `programs:${topology.id}`;
   const observer = new ProgramObserver(monitor, topology.id);
@@ -99,7 +99,7 @@ export async function watchProgramsUntilNextFailure(
     const latestSnapshot = () => {
       const snapshot = monitor.store.get(topology.id);
       // While the engine is not listed, for example because it was reconnected, nothing is known to be removed.
-      if (!snapshot && monitor.store.listed)
+      if (!snapshot && monitor.store.hasBeenListed)
         throw new Failure(text('{0} was removed, so its programs are no longer watched', topology.name));
       lastSnapshot = snapshot ?? lastSnapshot;
       return lastSnapshot;
@@ -117,14 +117,14 @@ export async function watchProgramsUntilNextFailure(
           ? new ConditionNotMet('')
           : text('{0} became master', promoted.join(', '));
       },
-      { signal, timeoutMs: Number.POSITIVE_INFINITY, everyMs: 250 },
+      { signal, timeoutMs: Number.POSITIVE_INFINITY, pollIntervalMs: 250 },
     );
     const failureAt = Date.now() - MAX_DETECTION_DELAY_MS;
     const deadline = Date.now() + RECOVERY_TIMEOUT_MS;
     await waitUntil(
       text('Waiting for recovery: {0}', cause),
       async () => (outageOf(latestSnapshot()) && Date.now() < deadline ? new ConditionNotMet('') : true),
-      { signal, timeoutMs: Number.POSITIVE_INFINITY, everyMs: 250 },
+      { signal, timeoutMs: Number.POSITIVE_INFINITY, pollIntervalMs: 250 },
     );
     const programs = await observer.waitForRecovery(failureAt, signal);
     const report = { at: failureAt, cause, shape: topology.shape, programs };

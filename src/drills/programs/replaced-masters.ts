@@ -5,15 +5,19 @@ import { isSentinelHello } from '../../core/model/parse/monitor';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { MonitorCommandFeed } from './command-feed';
-import type { StaleMasterWork } from './sampled/program-log';
-import type { MasterSuccession } from './succession';
-import { CLOSE_DETECTION_DELAY_MS, DroppedWriteCounter, type DroppedWrites } from './work/dropped-writes';
-import type { NodeSample } from './work/node-sample';
+import type { StaleMasterCommands } from './sampled/program-log';
+import type { MasterReplacementTracker } from './succession';
+import {
+  CLOSE_DETECTION_DELAY_MS,
+  DroppedWriteCounter,
+  type DroppedWrites,
+} from './workloads/dropped-writes';
+import type { NodeSample } from './workloads/node-sample';
 
 /** Collects the writes that masters accept after they have been replaced. */
 export class DroppedWriteCollector {
-  readonly #tapByNode = new Map<string, MonitorWriteTap>();
-  readonly #taps: MonitorWriteTap[] = [];
+  readonly #tapByNode = new Map<string, MonitoredWriteCounter>();
+  readonly #taps: MonitoredWriteCounter[] = [];
   /** Writes that no tap has seen, and that are known only from the node's own counters. */
   readonly #untappedWrites: DroppedWrites[] = [];
   readonly #lastSampleAt = new Map<string, number>();
@@ -21,12 +25,12 @@ export class DroppedWriteCollector {
   #writeCommands: ReadonlySet<string> | undefined;
 
   constructor(
-    private readonly succession: MasterSuccession,
+    private readonly succession: MasterReplacementTracker,
     private readonly log: Log,
   ) {}
 
-  get dropped(): DroppedWrites[] {
-    return [...this.#taps.flatMap((tap) => tap.dropped), ...this.#untappedWrites].filter(
+  get droppedWrites(): DroppedWrites[] {
+    return [...this.#taps.flatMap((tap) => tap.droppedWrites), ...this.#untappedWrites].filter(
       ({ node }) => this.succession.replacedAt(node) !== undefined,
     );
   }
@@ -35,10 +39,10 @@ export class DroppedWriteCollector {
    * Starts to record a node's commands. If the node refuses MONITOR, its writes are counted without telling whose they
    * are.
    */
-  async startTap(node: string, connection: NodeConnection, target: ServerTarget): Promise<void> {
+  async startMonitoring(node: string, connection: NodeConnection, target: ServerTarget): Promise<void> {
     const writeCommands = await this.#loadWriteCommands(node, connection);
     if (!writeCommands || this.#isClosed) return;
-    const tap = new MonitorWriteTap(node, writeCommands, () => this.succession.replacedAt(node));
+    const tap = new MonitoredWriteCounter(node, writeCommands, () => this.succession.replacedAt(node));
     this.#tapByNode.get(node)?.close();
     this.#tapByNode.set(node, tap);
     this.#taps.push(tap);
@@ -50,7 +54,7 @@ export class DroppedWriteCollector {
   /** Takes in a sample of a node, with the work that the node did after it was replaced, if any. */
   async addSample(
     sample: NodeSample,
-    staleMasterWork: StaleMasterWork | undefined,
+    staleMasterCommands: StaleMasterCommands | undefined,
     connection: NodeConnection,
     target: ServerTarget,
   ): Promise<void> {
@@ -66,22 +70,28 @@ export class DroppedWriteCollector {
       this.#tapByNode.delete(node);
       setTimeout(() => tap.close(), CLOSE_DETECTION_DELAY_MS * 3).unref();
     }
-    if (!staleMasterWork || isCoveredByTap || staleMasterWork.programs.length === 0) return;
+    if (!staleMasterCommands || isCoveredByTap || staleMasterCommands.programs.length === 0) return;
     const writeCommands = await this.#loadWriteCommands(node, connection);
-    const writes = [...staleMasterWork.commands].reduce(
-      (sum, [name, { done }]) => sum + (writeCommands?.has(name) === false ? 0 : done),
+    const writes = [...staleMasterCommands.commands].reduce(
+      (sum, [name, { executed: done }]) => sum + (writeCommands?.has(name) === false ? 0 : done),
       0,
     );
     if (writes > 0)
-      for (const program of staleMasterWork.programs)
-        this.#untappedWrites.push({ program, node, at, writes, acknowledgment: 'unknown' });
+      for (const program of staleMasterCommands.programs)
+        this.#untappedWrites.push({
+          program,
+          node,
+          firstWriteAt: at,
+          writeCount: writes,
+          acknowledgment: 'unknown',
+        });
     // A node that has refused once is not asked again.
     if (isMaster && (!tap || (tap.openedAt !== undefined && !tap.isOpen)))
-      await this.startTap(node, connection, target);
+      await this.startMonitoring(node, connection, target);
   }
 
   /** Stops recording the nodes that were not replaced after all. */
-  closeTapsOfCurrentMasters(): void {
+  stopMonitoringCurrentMasters(): void {
     for (const [node, tap] of this.#tapByNode) {
       if (this.succession.isStaleMaster(node)) continue;
       tap.close();
@@ -109,7 +119,7 @@ export class DroppedWriteCollector {
 }
 
 /** Counts the writes that a master executes after it has been replaced, with MONITOR. */
-class MonitorWriteTap extends DroppedWriteCounter {
+class MonitoredWriteCounter extends DroppedWriteCounter {
   /** ms since 1970 */
   openedAt: number | undefined;
   readonly #replacedAt: () => number | undefined;

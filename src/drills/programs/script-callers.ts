@@ -49,7 +49,7 @@ export class MissingScriptDetector {
       ...new Set([...this.#digestsByAddress.values()].flatMap((calledDigests) => [...calledDigests])),
     ];
     if (digests.length === 0) return new Set();
-    const [existsReply] = await connection.batch([['SCRIPT', 'EXISTS', ...digests]]);
+    const [existsReply] = await connection.runAllSettled([['SCRIPT', 'EXISTS', ...digests]]);
     if (!Array.isArray(existsReply)) return undefined;
     const missingDigests = digests.filter((_, i) => existsReply[i] === 0);
     return new Set(
@@ -71,13 +71,13 @@ export class MissingScriptDetector {
     try {
       this.#feed = await MonitorCommandFeed.open(target, {
         onClients() {},
-        onCommand: ({ source, script }) => {
+        onCommand: ({ source, scriptSha: script }) => {
           if (script)
             this.#digestsByAddress.set(
               source,
               (this.#digestsByAddress.get(source) ?? new Set<string>()).add(script),
             );
-          if ((this.#feed?.bytes ?? 0) > SAMPLE_LIMITS.bytes) byteLimitAbort.abort();
+          if ((this.#feed?.receivedBytes ?? 0) > SAMPLE_LIMITS.bytes) byteLimitAbort.abort();
         },
       });
       if (!this.#isClosed && !byteLimitAbort.signal.aborted)

@@ -1,9 +1,9 @@
-import type { NodeSample } from './work/node-sample';
+import type { NodeSample } from './workloads/node-sample';
 
 interface MasterReplacement {
   /** When the replica that replaced it was first seen as master, ms since 1970. */
   readonly at: number;
-  readonly heir: string;
+  readonly successor: string;
   /** False while the promoted replica may just as well have been split off. */
   isCertain: boolean;
   /** Whether the node has been seen as a replica since. */
@@ -14,7 +14,7 @@ interface MasterReplacement {
  * Knows which masters were replaced. Such a node goes on acting as master until it learns of that, and then drops what it
  * has accepted meanwhile.
  */
-export class MasterSuccession {
+export class MasterReplacementTracker {
   readonly #lastRoles = new Map<string, Pick<NodeSample, 'isMaster' | 'replicationId'>>();
   readonly #unreachableNodes = new Set<string>();
   readonly #replacements = new Map<string, MasterReplacement>();
@@ -51,10 +51,10 @@ export class MasterSuccession {
       const oldMaster = this.#findMasterByReplicationId(previous.replicationId);
       if (oldMaster === undefined) return;
       const isCertain = this.hasSentinels || this.#unreachableNodes.has(oldMaster);
-      this.#replacements.set(oldMaster, { at, heir: node, isCertain, hasSteppedDown: false });
+      this.#replacements.set(oldMaster, { at, successor: node, isCertain, hasSteppedDown: false });
     } else {
-      for (const [oldMaster, { heir, hasSteppedDown }] of this.#replacements)
-        if (heir === node && !hasSteppedDown && !this.#unreachableNodes.has(oldMaster))
+      for (const [oldMaster, { successor, hasSteppedDown }] of this.#replacements)
+        if (successor === node && !hasSteppedDown && !this.#unreachableNodes.has(oldMaster))
           this.#replacements.delete(oldMaster);
     }
   }

@@ -16,7 +16,7 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
 import type { ServerTarget } from '../../core/redis/dial';
-import { ConnectionLost } from '../../core/redis/reply';
+import { ConnectionLostError } from '../../core/redis/reply';
 import { findNodeActionConsequences } from '../../topologies/node-actions/node-consequences';
 import { runOperation } from '../../topologies/run-operation';
 import { type ConsoleRedirection, parseConsoleRedirection } from '../console/addresses';
@@ -143,7 +143,7 @@ export class ConsoleSession {
       if (this.#isClosed) this.close();
       else
         this.#transcript.setPromptSuffixes(
-          Object.fromEntries([...this.#connections].map(([name, { state }]) => [name, state])),
+          Object.fromEntries([...this.#connections].map(([name, { sessionState: state }]) => [name, state])),
         );
     }
   }
@@ -188,7 +188,7 @@ export class ConsoleSession {
     await recordEvidenceForExerciseReport(monitor, this.#topologyId);
     if (isPasted) await this.#inspector.waitForGossip({ args, ...this.#findNode(nodeId) }, signal);
     const { node, topology } = this.#findNode(nodeId);
-    const login = await monitor.targetTo(nodeId)?.login?.();
+    const login = await monitor.targetTo(nodeId)?.readLogin?.();
     if (login) this.#passwords.add(login.password);
     const maskedLine = maskPasswordsInLine(line, this.#passwords);
     const { promptSuffix } = this.#connectionTo(node);
@@ -222,10 +222,11 @@ export class ConsoleSession {
       if (isStreamingCommand(args)) return await this.#startStream(entry, attempt, controller);
       const needsLock = this.#connectionTo(node).commandsExecutedBy(args).some(needsTopologyLock);
       const isReadOnlyOnTemporaryTopology =
-        topology.temporary !== undefined && !commandMayWrite(args, await this.#inspector.listCommands(node));
+        topology.temporaryState !== undefined &&
+        !commandMayWrite(args, await this.#inspector.listCommands(node));
       const response = await this.#runAsOperation(
         attempt,
-        { exclusive: needsLock, leavesNoUserChanges: isReadOnlyOnTemporaryTopology },
+        { takesLock: needsLock, leavesNoUserChanges: isReadOnlyOnTemporaryTopology },
         (operation) => this.#sendFollowingRedirections(attempt, operation),
       );
       return await this.#showReply(entry, attempt, response);
@@ -242,13 +243,13 @@ export class ConsoleSession {
     const { node, topology } = attempt;
     this.#requireTarget(node);
     const needsLock =
-      call.action === 'call' ? needsTopologyLock(call.operands) : !isReadOnlyClusterAction(call);
-    const effects = { exclusive: needsLock, leavesNoUserChanges: isReadOnlyClusterAction(call) };
+      call.subcommand === 'call' ? needsTopologyLock(call.operands) : !isReadOnlyClusterAction(call);
+    const effects = { takesLock: needsLock, leavesNoUserChanges: isReadOnlyClusterAction(call) };
     let entry = initialEntry;
     let output: Partial<ConsoleEntry> = {};
     let lastUpdateAt = 0;
-    const onOutput = (reply: readonly string[], isCut: boolean): void => {
-      output = { reply, isCut };
+    const onOutput = (reply: readonly string[], isTruncated: boolean): void => {
+      output = { reply, isCut: isTruncated };
       if (Date.now() - lastUpdateAt < OUTPUT_UPDATE_INTERVAL_MS) return;
       lastUpdateAt = Date.now();
       entry = this.#transcript.update(entry, output);
@@ -283,7 +284,7 @@ export class ConsoleSession {
 
   #runAsOperation<T>(
     { topology, signal }: CommandAttempt,
-    effects: { readonly exclusive: boolean; readonly leavesNoUserChanges: boolean },
+    effects: { readonly takesLock: boolean; readonly leavesNoUserChanges: boolean },
     action: (operation: OperationContext) => Promise<T>,
   ): Promise<T> {
     const options = {
@@ -291,8 +292,8 @@ export class ConsoleSession {
       isAllowedDuringPartition: true,
       ...effects,
     };
-    const run = () => runOperation(this.#app, topology, options, { signal, step: () => {} }, action);
-    return effects.exclusive ? this.#queueForLock(run, signal) : run();
+    const run = () => runOperation(this.#app, topology, options, { signal, reportStep: () => {} }, action);
+    return effects.takesLock ? this.#queueForLock(run, signal) : run();
   }
 
   /** A command on another node may still hold the lock, which would refuse this one. */
@@ -423,8 +424,8 @@ export class ConsoleSession {
       const unmaskedKeys = keys.map(decodeUtf8).filter((key) => maskedLine.args.includes(key));
       const { topology, whyNotRedirected } = attempt;
       const dataNode =
-        node.intended === 'sentinel'
-          ? topology.nodes.find(({ answer }) => answer.kind === 'data')
+        node.intendedRole === 'sentinel'
+          ? topology.nodes.find(({ pollResult }) => pollResult.kind === 'data')
           : undefined;
       const note = explainCommandError({
         ...maskedLine,
@@ -536,7 +537,7 @@ function entryChangeForError(
   { args, node, isSent, redirections }: CommandAttempt,
   error: unknown,
 ): Partial<ConsoleEntry> {
-  if (isSent && error instanceof ConnectionLost && matchesCommandName(args, 'SHUTDOWN')) {
+  if (isSent && error instanceof ConnectionLostError && matchesCommandName(args, 'SHUTDOWN')) {
     const message = text('{0} closed the connection, as a server does when it shuts down.', node.name);
     return { state: 'done', note: infoNote(message) };
   }

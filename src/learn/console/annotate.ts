@@ -18,7 +18,7 @@ export interface AnnotatedReplyPart {
 export function nodeNamesById(topology: TopologySnapshot): [string, string][] {
   const { nodes } = topology;
   const names = nodes.flatMap((node) => {
-    const ids = [clusterNodeIdOf(node), runIdOf(node), 'myId' in node.answer && node.answer.myId];
+    const ids = [clusterNodeIdOf(node), runIdOf(node), 'myId' in node.pollResult && node.pollResult.myId];
     return [...ids, nodeAddressOf(node)].flatMap((id): [string, string][] => (id ? [[id, node.name]] : []));
   });
   // A node that is down cannot tell its id, but the others remember it.

@@ -32,7 +32,7 @@ const IGNORED_OPTIONS_WITH_VALUE = /^(?:-[hpau]|--(?:user|pass|cacert|cacertdir|
 const IGNORED_FLAGS = /^(?:-c|--(?:tls|insecure|no-auth-warning|askpass|cluster-yes))$/;
 
 export interface ClusterToolCall {
-  readonly action: string;
+  readonly subcommand: string;
   /** `host:port` */
   readonly addresses: readonly string[];
   /** The arguments after the addresses, such as the command of `call`. */
@@ -63,14 +63,19 @@ export function parseClusterToolArgs(args: readonly string[]): ClusterToolCall |
     ? (ADDRESS_COUNT_BY_ACTION[action] ?? 0)
     : 0;
   return {
-    action,
+    subcommand: action,
     addresses: positionals.slice(0, addressCount),
     operands: positionals.slice(addressCount),
     options,
   };
 }
 
-export const toClusterToolArgs = ({ action, addresses, operands, options }: ClusterToolCall): string[] => [
+export const toClusterToolArgs = ({
+  subcommand: action,
+  addresses,
+  operands,
+  options,
+}: ClusterToolCall): string[] => [
   'redis-cli',
   '--cluster',
   action,
@@ -83,7 +88,7 @@ export const toClusterToolArgs = ({ action, addresses, operands, options }: Clus
 export const parseClusterToolLine = (args: readonly string[]): ClusterToolCall | undefined =>
   args[0] === 'redis-cli' ? parseClusterToolArgs(args.slice(1)) : undefined;
 
-export const isSupportedClusterAction = ({ action }: ClusterToolCall): boolean =>
+export const isSupportedClusterAction = ({ subcommand: action }: ClusterToolCall): boolean =>
   Object.hasOwn(ADDRESS_COUNT_BY_ACTION, action);
 
 export function parseHostAndPort(
@@ -104,7 +109,7 @@ export function replaceNodeIdsInCall(
   };
   return {
     ...call,
-    operands: call.action === 'del-node' ? call.operands.map(replace) : call.operands,
+    operands: call.subcommand === 'del-node' ? call.operands.map(replace) : call.operands,
     options: call.options.map(([name = '', ...values]) => [
       name,
       ...values.map((one) => replaceInOption(name, one)),
@@ -115,7 +120,7 @@ export function replaceNodeIdsInCall(
 const hasOption = ({ options }: ClusterToolCall, option: string): boolean =>
   options.some(([name]) => name === option);
 
-export const isReadOnlyClusterAction = ({ action }: ClusterToolCall): boolean =>
+export const isReadOnlyClusterAction = ({ subcommand: action }: ClusterToolCall): boolean =>
   action === 'check' || action === 'info';
 
 /** Why a call cannot run, whichever nodes it names. */
@@ -126,17 +131,17 @@ export function whyClusterToolCannotRun(
   const unknownOption = call.options.find(([name = '']) => !/^--(?:cluster-[a-z-]+|verbose)$/.test(name));
   if (shape !== 'cluster') return text('this topology is not a cluster');
   if (!isSupportedClusterAction(call) || unknownOption)
-    return text('the console does not run {0}', unknownOption?.[0] ?? call.action);
+    return text('the console does not run {0}', unknownOption?.[0] ?? call.subcommand);
   // Without an answer, redis-cli would ask forever.
   if (
-    call.action === 'reshard' &&
+    call.subcommand === 'reshard' &&
     !['from', 'to', 'slots'].every((name) => hasOption(call, `--cluster-${name}`))
   )
     return text(
       'it needs --cluster-from, --cluster-to and --cluster-slots; or use {0}',
       userActionTitle('reshard'),
     );
-  return call.action === 'call' ? whyNeedsTerminal(call.operands) : undefined;
+  return call.subcommand === 'call' ? whyNeedsTerminal(call.operands) : undefined;
 }
 
 /** The node at each address of a call. The topology's login must go to no other server. */
@@ -152,13 +157,13 @@ export const nodesAtCallAddresses = (
 export function describeConsoleLineDataLoss(enteredCommand: EnteredCommand): Text | undefined {
   const call = parseClusterToolLine(enteredCommand.args);
   if (!call) return describeCommandDataLoss(enteredCommand);
-  if (call.action === 'del-node')
+  if (call.subcommand === 'del-node')
     return text('The node forgets its cluster. If it is a replica, it also deletes its keys.');
-  if (call.action === 'fix' || hasOption(call, '--cluster-replace'))
+  if (call.subcommand === 'fix' || hasOption(call, '--cluster-replace'))
     return text('This command can delete keys that are not listed in its arguments.');
   const losesData = (node: NodeSnapshot): boolean =>
     describeCommandDataLoss({ ...enteredCommand, args: call.operands, node }) !== undefined;
-  return call.action === 'call' && dataNodes(enteredCommand.topology).some(losesData)
+  return call.subcommand === 'call' && dataNodes(enteredCommand.topology).some(losesData)
     ? text('It runs on every node, and can delete their data.')
     : undefined;
 }

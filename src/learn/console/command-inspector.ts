@@ -38,12 +38,12 @@ export class CommandInspector {
 
   /** The commands that a node has; none if it does not tell, in which case the user's command will show why. */
   async listCommands(node: NodeSnapshot): Promise<readonly ServerCommandInfo[]> {
-    if (!('server' in node.answer)) return [];
-    const { runId } = node.answer.server;
+    if (!('server' in node.pollResult)) return [];
+    const { runId } = node.pollResult.server;
     const cached = this.#commandLists.get(runId);
     if (cached) return cached;
     const replies = await this.#query(node, (connection) =>
-      connection.batch([['COMMAND'], ['COMMAND', 'DOCS']]),
+      connection.runAllSettled([['COMMAND'], ['COMMAND', 'DOCS']]),
     );
     const list = parseCommandList(replies?.[0], replies?.[1]);
     if (list.length > 0) this.#commandLists.set(runId, list);
@@ -55,7 +55,8 @@ export class CommandInspector {
     if (!findServerCommandInfo(await this.listCommands(node), command.slice(0, 2).map(decodeUtf8))?.hasKeys)
       return [];
     const getKeysCommand = ['COMMAND', 'GETKEYS', ...command.map((word) => Buffer.from(word))];
-    const [keys] = (await this.#query(node, (connection) => connection.batchBytes([getKeysCommand]))) ?? [];
+    const [keys] =
+      (await this.#query(node, (connection) => connection.runAllSettledAsBytes([getKeysCommand]))) ?? [];
     return Array.isArray(keys) ? keys.filter((key) => Buffer.isBuffer(key)) : [];
   }
 
@@ -97,7 +98,8 @@ export class CommandInspector {
 
   /** The addresses from which the extension polls a node; none if it does not tell. */
   async listPollerAddresses(node: NodeSnapshot): Promise<string[]> {
-    const [list] = (await this.#query(node, (connection) => connection.batch([['CLIENT', 'LIST']]))) ?? [];
+    const [list] =
+      (await this.#query(node, (connection) => connection.runAllSettled([['CLIENT', 'LIST']]))) ?? [];
     return parseClientList(typeof list === 'string' ? list : '')
       .filter(({ name }) => name === TOPOLOGY_LAB_CLIENT_NAME)
       .map(({ id }) => id.slice(id.indexOf(' ') + 1));
@@ -111,7 +113,7 @@ export class CommandInspector {
       mustWaitForClusterGossip(refreshedCommand) && !signal.aborted && this.monitor.now() < deadline;
     ) {
       await sleep(200);
-      const topology = await this.monitor.query(enteredCommand.topology.id);
+      const topology = await this.monitor.queryNodesOrThrow(enteredCommand.topology.id);
       refreshedCommand = {
         ...enteredCommand,
         topology,
@@ -125,7 +127,7 @@ export class CommandInspector {
     const { args, node: nodeBefore } = enteredCommand;
     const check = effectCheckFor(enteredCommand);
     for (const startedAt = this.monitor.now(); check && !this.#isClosed; await sleep(400)) {
-      const topology = await this.monitor.query(enteredCommand.topology.id);
+      const topology = await this.monitor.queryNodesOrThrow(enteredCommand.topology.id);
       const node = requireTopologyExists(topology.nodes.find((one) => one.id === nodeBefore.id));
       const { note, waitBeforeShowingMs } = check({ args, node, topology }, nodeBefore);
       if (this.monitor.now() - startedAt < waitBeforeShowingMs) continue;
@@ -153,7 +155,7 @@ export class CommandInspector {
       ...(inCluster ? [['READONLY'], ['ASKING']] : []),
       ['EXISTS', key],
     ];
-    const replies = await this.#query(node, (connection) => connection.batchBytes(commands));
+    const replies = await this.#query(node, (connection) => connection.runAllSettledAsBytes(commands));
     if (!replies || replies.some((reply) => reply instanceof ServerError)) return undefined;
     const info = parseInfo(String(replies[1]));
     const offset = Number(info.get('slave_repl_offset') ?? info.get('master_repl_offset'));
@@ -167,7 +169,7 @@ export class CommandInspector {
   ): Promise<T | undefined> {
     const target = this.monitor.targetTo(node.id);
     if (!target || this.#isClosed) return undefined;
-    return send(this.#connections.to(node.id, target)).catch(
+    return send(this.#connections.connectionTo(node.id, target)).catch(
       warnOnError(this.monitor.log, `console, asking ${node.name}`),
     );
   }

@@ -4,7 +4,12 @@ import { TOPOLOGY_LAB_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { text } from '../../core/model/text';
 import type { ServerTarget } from '../../core/redis/dial';
 import { openRedisClient } from '../../core/redis/open-client';
-import { ConnectionLost, isIoredisReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
+import {
+  ConnectionLostError,
+  isIoredisReplyError,
+  ServerError,
+  withReplyTimeout,
+} from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { type ParsedReply, TruncatingReplyReader } from './reply-reader';
 import { decodeUtf8, hasCommandOption, matchesCommandName, type RespReply } from './typed-command';
@@ -29,7 +34,7 @@ export class ConsoleConnection {
   }
 
   /** The prompt suffix, and whatever else sets this connection apart from a new one. */
-  get state(): string {
+  get sessionState(): string {
     return `${this.promptSuffix}${this.#isWatching && !this.#queuedCommands ? '(WATCH)' : ''}${this.#loginCommand ? '(AUTH)' : ''}`;
   }
 
@@ -68,7 +73,7 @@ export class ConsoleConnection {
     const { redis, stream } = await openRedisClient(namedTarget, timeLimits.reply).catch((error: unknown) => {
       // The user may know the password that we do not.
       if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
-      return openRedisClient({ ...namedTarget, login: async () => undefined }, timeLimits.reply);
+      return openRedisClient({ ...namedTarget, readLogin: async () => undefined }, timeLimits.reply);
     });
     try {
       // After this reply, none is outstanding. A server that refuses PING will tell the user why.
@@ -125,7 +130,7 @@ export class ConsoleConnection {
   ): Promise<void> {
     try {
       throwIfCancelled(signal);
-      if (!this.#stream?.writable) throw new ConnectionLost('connection lost');
+      if (!this.#stream?.writable) throw new ConnectionLostError('connection lost');
       await sendAndRead(this.#stream, command, signal, onReply);
     } finally {
       this.close();
@@ -139,7 +144,7 @@ export class ConsoleConnection {
   async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ParsedReply> {
     throwIfCancelled(signal);
     const stream = this.#stream;
-    if (!stream?.writable) throw new ConnectionLost('connection lost');
+    if (!stream?.writable) throw new ConnectionLostError('connection lost');
     try {
       const result = await sendAndRead(stream, command, signal, () => true);
       this.#updateState(command.map(decodeUtf8), result.reply);
@@ -202,13 +207,13 @@ function sendAndRead(
             return;
           }
           reader = new TruncatingReplyReader();
-          rest = rest.subarray(result.end);
+          rest = rest.subarray(result.endOffsetInChunk);
         }
       } catch (error) {
         reject(error);
       }
     };
-    const onEnd = (): void => reject(new ConnectionLost('connection lost'));
+    const onEnd = (): void => reject(new ConnectionLostError('connection lost'));
     const onAbort = (): void => reject(new Cancelled());
     stream.on('data', onData).on('end', onEnd).on('close', onEnd);
     signal.addEventListener('abort', onAbort);

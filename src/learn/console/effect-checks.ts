@@ -118,7 +118,7 @@ function failedConnectionEffect(
 ): CommandEffect {
   const wrongAddressInfo = explainWrongAddress(topology, node, host, port);
   const target = findNodeAt(topology, host, port);
-  const silentReason =
+  const unresponsiveReason =
     target && !observedRole(target) ? text('{0} is not responding', target.name) : undefined;
   const isReplicaWithoutMaster =
     target && observedRole(target) === 'replica' && !rootMaster(target, topology);
@@ -127,7 +127,7 @@ function failedConnectionEffect(
     : undefined;
   const why: Text =
     wrongAddressInfo?.why ??
-    silentReason ??
+    unresponsiveReason ??
     noMasterReason ??
     text('the cause is not known yet; the suggested command gives more details');
   const suggestedLine = wrongAddressInfo?.intendedNode
@@ -202,7 +202,7 @@ const checkReplicationLink: EffectCheck = (command) => {
       warningNote(describeFailedConnectAfterOk(node, masterHost, masterPort, why), master, undoLine),
     );
   }
-  if (replication.link !== 'up')
+  if (replication.linkStatus !== 'up')
     return failedConnectionEffect(command, masterHost, masterPort, {
       forAddress: replicaOfLine,
       inspect: 'INFO replication',

@@ -72,9 +72,9 @@ export interface ConsoleUpdate {
   /** New and changed entries. */
   readonly entries: readonly ConsoleEntry[];
   /** {@link ConsoleEntry.mode} for the next command, by node. */
-  readonly modes: Readonly<Record<string, string>>;
+  readonly promptSuffixByNode: Readonly<Record<string, string>>;
   /** Why the transcript of an exercise could not be stored. */
-  readonly unsaved?: string | undefined;
+  readonly saveError?: string | undefined;
 }
 
 export const MAX_CONSOLE_ENTRIES = 200;

@@ -173,7 +173,7 @@ const pairReplicas: StagePlanner = (snapshot) => {
     ...mastersWithSlots.filter(hasReplica),
     ...mastersWithSlots,
     ...allMasters.filter(hasReplica),
-    ...allMasters.filter(({ intended }) => intended === 'master'),
+    ...allMasters.filter(({ intendedRole: intended }) => intended === 'master'),
     ...allMasters,
   ]);
   const masters = [...rankedMasters].slice(0, EXERCISE_MASTER_COUNT);
@@ -227,7 +227,7 @@ const releaseSlotActions = (node: NodeSnapshot, slots: readonly SlotRange[]): Ex
 
 /** If a master could not get enough slots otherwise, all give up those outside their thirds. */
 const releaseSurplusSlots: StagePlanner = (snapshot) => {
-  const { unserved } = slotOwners(snapshot);
+  const { unservedSlots: unserved } = slotOwners(snapshot);
   const shares = slotSharesOf(snapshot);
   const canAllGetEnoughSlots = shares.every(
     ({ node, share }) =>
@@ -243,7 +243,7 @@ const releaseSurplusSlots: StagePlanner = (snapshot) => {
 
 /** A node does not tell the others that it has released slots, and they refuse to take what they think is still owned. */
 const forgetReleasedSlots: StagePlanner = (snapshot) => {
-  const { unserved } = slotOwners(snapshot);
+  const { unservedSlots: unserved } = slotOwners(snapshot);
   const staleSlotsKnownTo = (node: NodeSnapshot): SlotRange[] =>
     clusterPeersOf(node).flatMap(({ slots }) => intersectSlots(slots, unserved));
   return snapshot.nodes.flatMap((node) => releaseSlotActions(node, staleSlotsKnownTo(node)));
@@ -251,7 +251,7 @@ const forgetReleasedSlots: StagePlanner = (snapshot) => {
 
 const assignSlots: StagePlanner = (snapshot) =>
   slotSharesOf(snapshot).flatMap(({ node, share }) => {
-    const ranges = intersectSlots(slotOwners(snapshot).unserved, [share]);
+    const ranges = intersectSlots(slotOwners(snapshot).unservedSlots, [share]);
     return ranges.length > 0 ? [commandAction(node, 'CLUSTER', 'ADDSLOTSRANGE', ...ranges.flat())] : [];
   });
 

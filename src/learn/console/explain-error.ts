@@ -260,7 +260,7 @@ const explainHelpOrConfigLine: ErrorExplainer = ({ args, line, error, node, comm
   const isSetting = /^(requirepass|masterauth|maxmemory|appendonly|appendfsync|[a-z]+(-[a-z]+)+)$/i.test(
     args[0] ?? '',
   );
-  if (!isSetting || args.length !== 2 || node.intended === 'sentinel') return undefined;
+  if (!isSetting || args.length !== 2 || node.intendedRole === 'sentinel') return undefined;
   const message = text('That looks like a line for redis.conf. On a running server, use CONFIG SET.');
   return warningNote(message, node, `CONFIG SET ${line}`);
 };
@@ -406,7 +406,7 @@ const explainWrongKindOfNode: ErrorExplainer = (rejected) => {
       ),
       line,
     );
-  if (node.intended !== 'sentinel' || closestWord(args[0] ?? '', ['SENTINEL'])) return undefined;
+  if (node.intendedRole !== 'sentinel' || closestWord(args[0] ?? '', ['SENTINEL'])) return undefined;
   // SET and CONFIG exist with and without SENTINEL, but only data nodes have keys, and settings such as maxmemory.
   const isDataNodeCommand =
     matchesCommandName(args, 'SET') ||

@@ -98,7 +98,7 @@ export function describeCommandDataLoss(enteredCommand: EnteredCommand): Text | 
     return text('This command can delete keys that are not listed in its arguments.');
   if (isOneOf('CLUSTER FAILOVER', 'FAILOVER') && hasCommandOption(args, 'FORCE', 'TAKEOVER'))
     return text('Writes that have not reached the new master are lost.');
-  if (node.intended === 'sentinel' || (node.answer.kind === 'data' && keyCountOf(node) === 0))
+  if (node.intendedRole === 'sentinel' || (node.pollResult.kind === 'data' && keyCountOf(node) === 0))
     return undefined;
   if (isOneOf('CONFIG SET') && hasCommandOption(args, 'MAXMEMORY', 'MAXMEMORY-POLICY'))
     return text('{0} may evict keys to stay within its memory limit.', node.name);

@@ -1,4 +1,4 @@
-import { NotRedis } from '../../core/redis/reply';
+import { NotRedisError } from '../../core/redis/reply';
 import { ProtocolError, parseRespInteger, RespTokenizer } from '../../core/redis/tokenizer';
 import type { RespReply } from './typed-command';
 
@@ -11,7 +11,7 @@ export interface ParsedReply {
   readonly reply: RespReply;
   readonly isTruncated: boolean;
   /** Where it ends in its last chunk. In a stream, the next reply begins there. */
-  readonly end: number;
+  readonly endOffsetInChunk: number;
 }
 
 /**
@@ -33,11 +33,11 @@ export class TruncatingReplyReader extends RespTokenizer {
     try {
       this.push(chunk);
     } catch (error) {
-      throw error instanceof ProtocolError ? new NotRedis(NOT_RESP2_MESSAGE, { cause: error }) : error;
+      throw error instanceof ProtocolError ? new NotRedisError(NOT_RESP2_MESSAGE, { cause: error }) : error;
     }
     const [reply] = this.#root;
     return reply && this.#isComplete
-      ? { reply, isTruncated: this.#isTruncated, end: this.position }
+      ? { reply, isTruncated: this.#isTruncated, endOffsetInChunk: this.position }
       : undefined;
   }
 
@@ -71,7 +71,7 @@ export class TruncatingReplyReader extends RespTokenizer {
       const value = bytes.toString('utf8', from, from + this.#reserveBytes(end - from));
       return { kind: type === '+' ? 'status' : 'error', value };
     }
-    if (type !== '$' && type !== '*') throw new NotRedis(NOT_RESP2_MESSAGE);
+    if (type !== '$' && type !== '*') throw new NotRedisError(NOT_RESP2_MESSAGE);
     const length = parseRespInteger(bytes, from, end);
     if (length < 0) return { kind: 'nil' };
     if (type === '*') return { kind: 'array', length, items: [] };

@@ -2,7 +2,7 @@ import { Cancelled, errorMessage } from '../../core/model/failure';
 import { maskSecrets, SECRET_MASK } from '../../core/model/mask';
 import { TOPOLOGY_LAB_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { text } from '../../core/model/text';
-import { ConnectionLost } from '../../core/redis/reply';
+import { ConnectionLostError } from '../../core/redis/reply';
 import type { EnteredCommand } from './command-line';
 import type { ConsoleConnection } from './console-connection';
 import { type ConsoleEntry, type ConsoleNote, infoNote, warningNote } from './entry';
@@ -53,7 +53,7 @@ export class ConsoleStream {
     }, STREAM_LIMITS.minutes * 60_000);
     return new Promise((resolve, reject) => {
       const onReply = (response: ParsedReply): boolean => {
-        const isFirst = this.#tail.count === 0;
+        const isFirst = this.#tail.totalCount === 0;
         if (isFirst && response.reply.kind === 'error') {
           resolve(response);
           return true;
@@ -61,12 +61,12 @@ export class ConsoleStream {
         this.#addMessage(response);
         if (isFirst) resolve(this.#updateEntry({}));
         else this.#updateTimer ??= setTimeout(() => this.#updateEntry({}), UPDATE_INTERVAL_MS);
-        return this.#tail.count >= STREAM_LIMITS.messages;
+        return this.#tail.totalCount >= STREAM_LIMITS.messages;
       };
       const onEnd = (error?: unknown): void => {
         clearTimeout(timeLimitTimer);
         stopController.abort();
-        if (this.#tail.count === 0) reject(error);
+        if (this.#tail.totalCount === 0) reject(error);
         else this.#finish(error);
       };
       connection.sendAndStreamReplies(command, stopController.signal, onReply).then(() => onEnd(), onEnd);
@@ -91,7 +91,7 @@ export class ConsoleStream {
   #updateEntry(change: Partial<ConsoleEntry>): ConsoleEntry {
     clearTimeout(this.#updateTimer);
     this.#updateTimer = undefined;
-    const { lines, dropped } = this.#tail;
+    const { lines, droppedCount: dropped } = this.#tail;
     this.entry = this.transcript.update(this.entry, { reply: lines, stream: { dropped }, ...change });
     return this.entry;
   }
@@ -107,7 +107,7 @@ export class ConsoleStream {
     if (this.#hasTimedOut)
       return infoNote(text('Stopped at the limit of {0} minutes.', STREAM_LIMITS.minutes));
     const { node, maskedLine } = this.source;
-    if (error instanceof ConnectionLost)
+    if (error instanceof ConnectionLostError)
       return warningNote(
         text(
           'The connection to {0} was closed, so no more messages can arrive. That happens when a node stops, and when sentinels reconfigure it in a failover.',
@@ -138,10 +138,10 @@ export class StreamTail {
   #lineCount = 0;
   #characterCount = 0;
   /** The number of all messages, kept or not. */
-  count = 0;
+  totalCount = 0;
 
-  get dropped(): number {
-    return this.count - this.#messages.length;
+  get droppedCount(): number {
+    return this.totalCount - this.#messages.length;
   }
 
   get lines(): string[] {
@@ -149,7 +149,7 @@ export class StreamTail {
   }
 
   add(message: readonly string[]): void {
-    this.count++;
+    this.totalCount++;
     this.#messages.push(message);
     this.#adjustSize(message, 1);
     while (

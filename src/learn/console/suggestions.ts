@@ -36,7 +36,7 @@ export function wouldCommandFailOrWarn(
   const role = observedRole(node);
   if (currentBuiltInStep(topology) && leadsToExerciseMistake(enteredCommand)) return true;
   if (isOneOf('CLUSTER') && topology.shape !== 'cluster') return true;
-  if (isOneOf('SENTINEL') && node.intended !== 'sentinel') return true;
+  if (isOneOf('SENTINEL') && node.intendedRole !== 'sentinel') return true;
   if (isOneOf('REPLICAOF', 'SLAVEOF')) return !isValidReplicaOf(enteredCommand);
   if (isOneOf('SENTINEL MONITOR')) return !isValidSentinelMonitor(enteredCommand);
   if (isOneOf(...fullSubcommandNames('SENTINEL', MASTER_NAME_SUBCOMMANDS)))
@@ -52,7 +52,7 @@ export function wouldCommandFailOrWarn(
     return role === 'replica' || !areSlotsFree(enteredCommand);
   const listedCommand = findServerCommandInfo(commandList, args);
   const replication =
-    node.answer.kind === 'data' && !node.answer.cluster ? node.answer.replication : undefined;
+    node.pollResult.kind === 'data' && !node.pollResult.cluster ? node.pollResult.replication : undefined;
   return (
     replication?.role === 'replica' &&
     replication.readOnly &&
@@ -81,7 +81,7 @@ function leadsToExerciseMistake({ args, node, topology }: EnteredCommand): boole
 }
 
 function isValidReplicaOf({ args, node, topology }: EnteredCommand): boolean {
-  if (topology.shape === 'cluster' || node.intended === 'sentinel' || args.length !== 3) return false;
+  if (topology.shape === 'cluster' || node.intendedRole === 'sentinel' || args.length !== 3) return false;
   const electedMaster = masterChosenBySentinels(topology);
   if (hasCommandOption(args, 'ONE')) return !electedMaster || electedMaster === node;
   const source = findNodeAt(topology, args[1] ?? '', Number(args[2]));
@@ -132,9 +132,9 @@ export function withoutFailingSuggestion(
     if (node && wouldCommandFailOrWarn({ args, node, topology }, commandList))
       return { ...note, instead: undefined };
     // The next line may monitor the same name again.
-    if (node?.answer.kind === 'sentinel' && matchesCommandName(args, 'SENTINEL REMOVE')) {
-      const views = node.answer.views.filter(({ masterName }) => masterName !== args[2]);
-      node = { ...node, answer: { ...node.answer, views } };
+    if (node?.pollResult.kind === 'sentinel' && matchesCommandName(args, 'SENTINEL REMOVE')) {
+      const views = node.pollResult.masterViews.filter(({ masterName }) => masterName !== args[2]);
+      node = { ...node, pollResult: { ...node.pollResult, masterViews: views } };
     }
   }
   return note;

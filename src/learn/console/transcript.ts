@@ -18,17 +18,17 @@ import {
   mergeConsoleEntries,
 } from './entry';
 
-export type TranscriptMonitor = RedisServerAccess & EngineAccess;
+export type TranscriptAccess = RedisServerAccess & EngineAccess;
 
-const transcripts = new WeakMap<TranscriptMonitor, Map<string, ConsoleTranscript>>();
+const transcripts = new WeakMap<TranscriptAccess, Map<string, ConsoleTranscript>>();
 
 /** A topology's transcript, which outlasts its dashboard. */
-export function transcriptOf(monitor: TranscriptMonitor, topologyId: string): ConsoleTranscript {
+export function transcriptOf(monitor: TranscriptAccess, topologyId: string): ConsoleTranscript {
   const byTopology = getOrCreate(transcripts, monitor, () => new Map());
   return getOrCreate(byTopology, topologyId, () => new ConsoleTranscript(monitor, topologyId));
 }
 
-export async function flushTranscripts(monitor: TranscriptMonitor): Promise<void> {
+export async function flushTranscripts(monitor: TranscriptAccess): Promise<void> {
   await Promise.all([...(transcripts.get(monitor)?.values() ?? [])].map((one) => one.flush()));
 }
 
@@ -41,14 +41,14 @@ const isShownInConsole = ({ by }: ConsoleEntry): boolean => by !== 'check' && by
 export class ConsoleTranscript {
   #visibleEntries: readonly ConsoleEntry[] = [];
   #unstoredEntries: readonly ConsoleEntry[] = [];
-  #promptSuffixByNode: ConsoleUpdate['modes'] = {};
+  #promptSuffixByNode: ConsoleUpdate['promptSuffixByNode'] = {};
   #saveError: string | undefined;
   #pendingWrites: Promise<void> = Promise.resolve();
   readonly #changeEmitter = new Emitter<ConsoleUpdate>();
   readonly onChange = this.#changeEmitter.subscribe;
 
   constructor(
-    private readonly monitor: TranscriptMonitor,
+    private readonly monitor: TranscriptAccess,
     private readonly topologyId: string,
   ) {}
 
@@ -60,7 +60,7 @@ export class ConsoleTranscript {
     return this.#upsert({ ...entry, ...change, revision: entry.revision + 1 });
   }
 
-  setPromptSuffixes(modes: ConsoleUpdate['modes']): void {
+  setPromptSuffixes(modes: ConsoleUpdate['promptSuffixByNode']): void {
     this.#promptSuffixByNode = modes;
     this.#emitChange([]);
   }
@@ -115,7 +115,11 @@ export class ConsoleTranscript {
   }
 
   #emitChange(entries: readonly ConsoleEntry[]): void {
-    this.#changeEmitter.emit({ entries, modes: this.#promptSuffixByNode, unsaved: this.#saveError });
+    this.#changeEmitter.emit({
+      entries,
+      promptSuffixByNode: this.#promptSuffixByNode,
+      saveError: this.#saveError,
+    });
   }
 }
 

@@ -11,11 +11,11 @@ import slotNotServed from '../../../media/exercises/slot-not-served.redis-exerci
 import splitBrain from '../../../media/exercises/split-brain.redis-exercise.json';
 import staleRead from '../../../media/exercises/stale-read.redis-exercise.json';
 import type { ExercisePlan } from '../../core/stored/exercise-plan';
-import { WIRING_EXERCISE_BY_SHAPE } from './plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from './plan-of';
 
 /** The exercises that we ship, in the order in which they are taught, by the names of their files in media/exercises. */
 export const BUNDLED_EXERCISES = {
-  ...WIRING_EXERCISE_BY_SHAPE,
+  ...SETUP_EXERCISE_BY_SHAPE,
   resynchronization,
   'stale-read': staleRead,
   'lost-write': lostWrite,

@@ -6,7 +6,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Diagnoser, TopologySource } from '../../core/monitor/monitor-interfaces';
 import type { TopologyStore } from '../../core/monitor/store';
 import type { ExerciseProgress } from '../../core/stored/exercise-progress';
-import { flushTranscripts, type TranscriptMonitor } from '../console/transcript';
+import { flushTranscripts, type TranscriptAccess } from '../console/transcript';
 import { isLastStepAwaitingDiagnosis } from '../goals/progress';
 import { storedExercisesInVolumes, writeExerciseProgress } from './exercise-records';
 import { exerciseTrackerOf } from './exercise-tracker';
@@ -26,13 +26,13 @@ export async function listLiveExercises(engine: Engine, store: TopologyStore): P
 
 /** Writes the progress that this process sees to the engine, with the replies that show why a step was ticked. */
 export class ExerciseProgressWriter {
-  readonly #monitor: TranscriptMonitor;
+  readonly #monitor: TranscriptAccess;
   #pendingWrites: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
   /** @param onProgressWritten records the evidence of a topology whose progress has been written */
   constructor(
-    monitor: TranscriptMonitor & TopologySource,
+    monitor: TranscriptAccess & TopologySource,
     diagnostics: Diagnoser,
     onProgressWritten: (topologyId: string) => Promise<void>,
   ) {

@@ -14,7 +14,7 @@ import { runOperation } from '../../topologies/run-operation';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
 import { packExerciseNoteOrThrow, writeExerciseNoteVolume, writeExerciseProgress } from './exercise-records';
 import { exerciseTrackerOf } from './exercise-tracker';
-import { WIRING_EXERCISE_BY_SHAPE } from './plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from './plan-of';
 import { ExerciseActionRunner } from './runner/actions';
 import { recordEvidenceForExerciseReport } from './runner/exercise-evidence';
 import { storeAndTrackExerciseNote } from './runner/runner';
@@ -39,7 +39,7 @@ export async function assertEngineSupportsExercise(engine: Engine, plan: Exercis
   );
   if (
     actions.some((one) => 'do' in one && one.do === 'partition') &&
-    (engine.machines.length > 0 || (await isBuiltInEngine(engine)))
+    (engine.respondingMachineNames.length > 0 || (await isBuiltInEngine(engine)))
   )
     throw new Failure(text('This exercise partitions nodes, which this engine cannot do'), {
       next: text('Create the topology on a single Docker engine.'),
@@ -55,7 +55,7 @@ export async function startExercise(
   app: Application,
   spec: Spec,
   operation: OperationContext,
-  requestedPlan: ExercisePlan = WIRING_EXERCISE_BY_SHAPE[spec.shape],
+  requestedPlan: ExercisePlan = SETUP_EXERCISE_BY_SHAPE[spec.shape],
 ): Promise<string> {
   const { monitor, activity } = app;
   const plan = requestedPlan.help === false ? withoutHintsAndSolutions(requestedPlan) : requestedPlan;
@@ -84,7 +84,7 @@ export async function startExercise(
       : text('Started an exercise');
   activity.addEvent(id, { severity: 'info', what: message, nodes: nodeIds });
   try {
-    await prepareExercise(app, await monitor.query(id), plan, operation);
+    await prepareExercise(app, await monitor.queryNodesOrThrow(id), plan, operation);
   } catch (error) {
     await discardExercise(app, id, spec.name);
     throw error;
@@ -98,9 +98,10 @@ export async function startExercise(
  * earlier error.
  */
 export const discardExercise = (app: Application, id: string, name: string): Promise<void> =>
-  removeTopology({ monitor: app.monitor, operation: { signal: NEVER_ABORTED, step: () => {} } }, id).catch(
-    (error: unknown) => app.notify(text('{0} could not be removed: {1}', name, errorMessage(error))),
-  );
+  removeTopology(
+    { monitor: app.monitor, operation: { signal: NEVER_ABORTED, reportStep: () => {} } },
+    id,
+  ).catch((error: unknown) => app.notify(text('{0} could not be removed: {1}', name, errorMessage(error))));
 
 async function prepareExercise(
   app: Application,
@@ -110,16 +111,16 @@ async function prepareExercise(
 ): Promise<void> {
   if (!prepare) return;
   const progressText = text('Preparing the exercise');
-  operation.step(progressText);
+  operation.reportStep(progressText);
   // Reporting the steps of the preparation would give a repair away.
   await runOperation(
     app,
     topology,
     { progressTitle: progressText },
-    { ...operation, step: () => {} },
+    { ...operation, reportStep: () => {} },
     (innerOperation) =>
       new ExerciseActionRunner(app, topology.id, innerOperation, {
-        isStrict: true,
+        failsOnUnexpectedError: true,
         onReply: () => {},
       }).perform(prepare),
   );

@@ -5,7 +5,7 @@ import {
   currentBuiltInStep,
   describeExerciseProgress,
   EXERCISE_MASTER_NAME,
-  hasUnfinishedWiringSteps,
+  hasUnfinishedSetupSteps,
   isRepairWithHiddenFindings,
 } from '../goals/exercise-steps';
 import { ruleIdsExpectedInCurrentStep } from './expected-findings';
@@ -25,17 +25,17 @@ function manualModeOf(snapshot: TopologySnapshot): ManualMode | undefined {
     masterName: EXERCISE_MASTER_NAME,
     progressKey: `${exercise.done}/${exercise.notes?.length ?? 0}`,
     progress: describeExerciseProgress(snapshot),
-    unwired: hasUnfinishedWiringSteps(snapshot)
+    setupObstacle: hasUnfinishedSetupSteps(snapshot)
       ? {
           what: text('{0} is an exercise whose nodes are not all connected yet', name),
           next: CONTINUE_ADVICE,
         }
       : undefined,
-    noTraffic: currentBuiltInStep(snapshot) && {
+    trafficObstacle: currentBuiltInStep(snapshot) && {
       what: text('{0} is an exercise that asks you to write keys yourself', name),
       next: CONTINUE_ADVICE,
     },
-    hiddenFindings: isRepairWithHiddenFindings(snapshot) ? HIDDEN_FINDINGS_MESSAGES : undefined,
+    findingsObstacle: isRepairWithHiddenFindings(snapshot) ? HIDDEN_FINDINGS_MESSAGES : undefined,
     expectedRuleIds: ruleIdsExpectedInCurrentStep(snapshot),
     removalRemark: text('Your furthest attempt at this exercise is kept for the report.'),
   };
@@ -44,5 +44,5 @@ function manualModeOf(snapshot: TopologySnapshot): ManualMode | undefined {
 /** Adds what a topology's exercise means for operations, health and findings, which know only of the manual mode. */
 export function withExerciseManualMode(snapshot: TopologySnapshot): TopologySnapshot {
   const manual = manualModeOf(snapshot);
-  return manual || snapshot.manual ? { ...snapshot, manual } : snapshot;
+  return manual || snapshot.manualMode ? { ...snapshot, manualMode: manual } : snapshot;
 }

@@ -4,8 +4,8 @@ import { render, type Text, text } from '../../core/model/text';
 import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
 import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
+import type { OperationScope, TopologyOperationScope } from '../../topologies/nodes/operation-scope';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
-import type { Task, Work } from '../../topologies/nodes/task';
 import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
 import { joinCommandLine } from '../console/command-line';
@@ -25,7 +25,7 @@ const actionKeyOf = (action: ExerciseStepAction): string =>
  * @throws LossNotAcceptedFailure if a node would discard keys of its own; Failure, Cancelled
  */
 export async function performBuiltInStep(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   topologyId: string,
   step: BuiltInExerciseStepId,
 ): Promise<void> {
@@ -33,7 +33,7 @@ export async function performBuiltInStep(
   await waitUntil(
     text('waiting for the servers to complete the step'),
     async () => {
-      const topology = await monitor.query(topologyId);
+      const topology = await monitor.queryNodesOrThrow(topologyId);
       if (currentBuiltInStep(topology) !== step) return true;
       const actions = planExerciseStep(step, topology).filter(
         (action) => !performedActionKeys.has(actionKeyOf(action)),
@@ -47,14 +47,14 @@ export async function performBuiltInStep(
       );
       await performActions({ monitor, topology, operation }, actions);
       for (const action of actions) performedActionKeys.add(actionKeyOf(action));
-      const shortcomingTexts = findStepShortcomings(step, topology).map(({ what }) => render(what));
+      const shortcomingTexts = findStepShortcomings(step, topology).map(({ message: what }) => render(what));
       return new ConditionNotMet(shortcomingTexts.join(' ') || 'a finding is still open');
     },
     {
       signal: operation.signal,
       timeoutMs: STEP_TIMEOUT_MS,
-      everyMs: 250,
-      next: text('Check the findings, or start a new exercise.'),
+      pollIntervalMs: 250,
+      timeoutAdvice: text('Check the findings, or start a new exercise.'),
     },
   );
 }
@@ -71,10 +71,10 @@ const describeLosses = (actions: readonly ExerciseStepAction[], topology: Topolo
   });
 
 async function performActions(
-  task: Task<NodeProvisioner>,
+  scope: TopologyOperationScope<NodeProvisioner>,
   actions: readonly ExerciseStepAction[],
 ): Promise<void> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const step = topology.exercise?.done;
   const addTranscriptEntry = (node: string, line: string, ...reply: string[]): void => {
     transcriptOf(monitor, topology.id).add({ by: 'lab', step, node, line, reply, state: 'done' });
@@ -90,7 +90,7 @@ async function performActions(
     const { node, command } = action;
     await operation.assertLockHeld?.();
     const description = text('{0}: {1}', node.name, command.join(' '));
-    operation.step(description);
+    operation.reportStep(description);
     try {
       // SHUTDOWN has no reply that would tell success from a broken connection.
       if (command[0] === 'SHUTDOWN') {

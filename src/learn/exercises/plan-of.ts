@@ -15,12 +15,12 @@ import {
 } from '../../core/stored/exercise-progress';
 
 /** A test reads these files as it would a user's. */
-export const WIRING_EXERCISE_BY_SHAPE = { replication, sentinel, cluster } as Readonly<
+export const SETUP_EXERCISE_BY_SHAPE = { replication, sentinel, cluster } as Readonly<
   Record<TopologyShape, ExercisePlan>
 >;
 
 export const exercisePlanOf = (progress: ExerciseProgress): ExercisePlan =>
-  exerciseNotesOfKind(progress, 'start')[0]?.plan ?? WIRING_EXERCISE_BY_SHAPE[progress.shape];
+  exerciseNotesOfKind(progress, 'start')[0]?.plan ?? SETUP_EXERCISE_BY_SHAPE[progress.shape];
 
 /** A text of an exercise's plan, with the names of its nodes. */
 export const planTextWithNodeNames = (progress: ExerciseProgress, planText: LocalizedString): Text =>

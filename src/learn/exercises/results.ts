@@ -21,12 +21,12 @@ import { packTranscript } from '../console/transcript';
 import { exerciseStepCount } from '../goals/exercise-steps';
 import { isReportNodeInfoList } from '../goals/layout';
 import { BUNDLED_EXERCISES } from './course';
-import { listLiveExercises } from './exercise-volumes';
 import {
   type ExerciseAttemptWithTranscript,
   type ListedExerciseAttempt,
   readAttemptWithTranscript,
-} from './exercise-work';
+} from './exercise-attempt';
+import { listLiveExercises } from './exercise-volumes';
 import { exercisePlanOf } from './plan-of';
 
 /** A learner waits for the next exercise meanwhile. Only a diagnosis of something unsettled takes longer. */
@@ -73,26 +73,26 @@ async function readStoredResults(
       volume,
       topology: { id, name },
       progress,
-      attempts,
-      storedWork: { ...attempt, layout, entries },
+      attemptIds: attempts,
+      storedAttempt: { ...attempt, layout, entries },
     };
   });
-  return results.sort((a, b) => b.storedWork.at - a.storedWork.at);
+  return results.sort((a, b) => b.storedAttempt.at - a.storedAttempt.at);
 }
 
 /**
  * Lists each attempt once, with the ids of all attempts at its exercise. The live topology wins over a stored result.
  */
 function mergeAttempts(
-  live: readonly Omit<ListedExerciseAttempt, 'attempts'>[],
+  live: readonly Omit<ListedExerciseAttempt, 'attemptIds'>[],
   stored: readonly ListedExerciseAttempt[],
 ): ListedExerciseAttempt[] {
-  const all = [...live.map((one) => ({ ...one, attempts: [one.topology.id] })), ...stored];
+  const all = [...live.map((one) => ({ ...one, attemptIds: [one.topology.id] })), ...stored];
   return [...Map.groupBy(all, exerciseKeyOf).values()].flatMap((sameExercise) => {
-    const attempts = [...new Set(sameExercise.flatMap((one) => one.attempts))];
+    const attempts = [...new Set(sameExercise.flatMap((one) => one.attemptIds))];
     return sameExercise
       .filter((one) => one === sameExercise.find(({ topology }) => topology.id === one.topology.id))
-      .map((one) => ({ ...one, attempts }));
+      .map((one) => ({ ...one, attemptIds: attempts }));
   });
 }
 
@@ -113,16 +113,16 @@ export async function listExerciseAttempts({ monitor }: Application): Promise<Li
 export interface ExerciseResultSummary {
   readonly plan: ExercisePlan;
   /** How many of its `totalSteps` the furthest attempt has done. */
-  readonly done: number;
-  readonly count: number;
+  readonly doneStepCount: number;
+  readonly totalSteps: number;
 }
 
 /** One for each kept or live exercise. @throws Failure */
 export const listExerciseResults = async (app: Application): Promise<ExerciseResultSummary[]> =>
   furthestAttemptPerExercise(await listExerciseAttempts(app)).map(({ progress }) => ({
     plan: exercisePlanOf(progress),
-    done: progress.done,
-    count: exerciseStepCount(progress),
+    doneStepCount: progress.done,
+    totalSteps: exerciseStepCount(progress),
   }));
 
 /**
@@ -137,21 +137,21 @@ export async function storeExerciseResult(app: Application, topologyId: string):
     (one) => one.topology.id === topologyId,
   );
   if (!liveExercise) return;
-  const work = await readAttemptWithTranscript(
+  const liveAttempt = await readAttemptWithTranscript(
     app,
-    { ...liveExercise, attempts: [] },
+    { ...liveExercise, attemptIds: [] },
     AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS),
   );
-  const currentAttempt = { ...liveExercise, progress: work.progress, attempts: [] };
+  const currentAttempt = { ...liveExercise, progress: liveAttempt.progress, attemptIds: [] };
   const storedAttempts = (await readStoredResults(engine)).filter(
     (one) => exerciseKeyOf(one) === exerciseKeyOf(currentAttempt),
   );
-  for (const { storedWork = work, attempts } of furthestAttemptPerExercise(
+  for (const { storedAttempt = liveAttempt, attemptIds: attempts } of furthestAttemptPerExercise(
     mergeAttempts([currentAttempt], storedAttempts),
   ))
     await createVolume(engine, {
-      name: `${storedWork.name}-${storedWork.origin.slice(0, 8)}-result-${randomUUID().slice(0, 8)}`,
-      labels: resultLabelsOf({ ...storedWork, attempts }),
+      name: `${storedAttempt.name}-${storedAttempt.origin.slice(0, 8)}-result-${randomUUID().slice(0, 8)}`,
+      labels: resultLabelsOf({ ...storedAttempt, attempts }),
     });
   for (const { volume } of storedAttempts) await removeVolume(engine, volume);
 }

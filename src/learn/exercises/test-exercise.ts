@@ -8,14 +8,14 @@ import { currentBuiltInStep } from '../goals/exercise-steps';
 import { isStepGoalMet } from '../goals/progress';
 import { discardExercise, startExercise } from './exercise';
 import { planTextWithNodeNames } from './plan-of';
-import { UnexpectedReply } from './runner/actions';
+import { UnexpectedReplyFailure } from './runner/actions';
 import { runExerciseChecks } from './runner/checks';
 import { answerQuestion, runStepActions, solveStepForLearner, waitForStepCompletion } from './runner/runner';
 
 export interface ExerciseStepTestResult {
   /** Undefined if the step began unsolved, and its solution solved it. */
   readonly problem?: Text;
-  readonly ms: number;
+  readonly durationMs: number;
 }
 
 /** The author needs the solutions, and has to see how a reply differs instead of the message for the learner. */
@@ -39,14 +39,14 @@ export async function testExercise(
   try {
     const progress = requireTopologyExists(app.monitor.store.get(id)?.exercise);
     for (const [index, step] of plan.steps.entries()) {
-      operation.step(text('Step {0}. {1}', index + 1, planTextWithNodeNames(progress, step.title)));
+      operation.reportStep(text('Step {0}. {1}', index + 1, planTextWithNodeNames(progress, step.title)));
       const startedAt = performance.now();
       const problem = await testStep(app, id, plan, index, operation).catch((error: unknown) => {
-        if (error instanceof UnexpectedReply) return error.difference;
+        if (error instanceof UnexpectedReplyFailure) return error.difference;
         if (!(error instanceof Failure)) throw error;
         return error.next ? text('{0}. {1}', describeWithCause(error), error.next) : describeWithCause(error);
       });
-      steps.push({ ms: performance.now() - startedAt, ...(problem && { problem }) });
+      steps.push({ durationMs: performance.now() - startedAt, ...(problem && { problem }) });
       if (problem) break;
     }
     return steps;
@@ -67,13 +67,15 @@ async function testStep(
   if (checks.length > 0 && !actions && !solution)
     return text('It has a check, but neither actions nor a solution that could make it pass.');
   const checksPass = async (): Promise<boolean> => {
-    const topology = await app.monitor.query(id);
+    const topology = await app.monitor.queryNodesOrThrow(id);
     const builtInStep = currentBuiltInStep(topology);
     if (topology.exercise?.done !== index) return true;
     if (builtInStep) return isStepGoalMet(builtInStep, topology);
-    return checks.length > 0 && !(await runExerciseChecks(app, topology, checks, operation.signal)).missing;
+    return (
+      checks.length > 0 && !(await runExerciseChecks(app, topology, checks, operation.signal)).failureReason
+    );
   };
-  const topology = await app.monitor.query(id);
+  const topology = await app.monitor.queryNodesOrThrow(id);
   if (await checksPass()) return text('Its checks pass before anything is done.');
   if (question) await answerQuestion(app, id, index, question.answer ?? 1);
   if (actions) await runStepActions(app, id, index, operation, { isStrict: true });

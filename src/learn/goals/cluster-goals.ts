@@ -103,7 +103,7 @@ const checkSlotBalance: GoalCheck = (snapshot) => {
 };
 
 const checkAllSlotsAssigned: GoalCheck = (snapshot) => {
-  const { unserved } = slotOwners(snapshot);
+  const { unservedSlots: unserved } = slotOwners(snapshot);
   if (unserved.length === 0) return [];
   const mastersWithoutSlots = mastersOf(snapshot).filter((master) => claimedSlotsOf(master).length === 0);
   return unfinishedShortcoming(
@@ -120,11 +120,11 @@ const checkAllSlotsAssigned: GoalCheck = (snapshot) => {
 const checkClusterIsUp: GoalCheck = (snapshot) =>
   shortcomingForNodes(
     snapshot.nodes.filter(
-      ({ answer }) =>
-        answer.kind !== 'data' ||
-        answer.cluster?.state !== 'ok' ||
-        answer.cluster.slotsAssigned < SLOT_COUNT ||
-        slotOwners(snapshot).disputed.length > 0,
+      ({ pollResult }) =>
+        pollResult.kind !== 'data' ||
+        pollResult.cluster?.state !== 'ok' ||
+        pollResult.cluster.slotsAssigned < SLOT_COUNT ||
+        slotOwners(snapshot).disputedSlots.length > 0,
     ),
     (names) => text('Wait a few seconds for {0} to learn who serves each slot.', names),
   );

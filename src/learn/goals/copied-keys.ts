@@ -11,18 +11,18 @@ import { type GoalCheck, shortcomingForNodes } from './shortcoming';
 const ALL_KEYS_COUNT = Number.MAX_SAFE_INTEGER;
 
 function updateCopiedKeys(
-  { answer }: NodeSnapshot,
+  { pollResult }: NodeSnapshot,
   previous: ReplicatedKeyCount | undefined,
 ): ReplicatedKeyCount | undefined {
-  if (answer.kind !== 'data') return previous;
-  const { server, replication } = answer;
+  if (pollResult.kind !== 'data') return previous;
+  const { server, replication } = pollResult;
   if (replication.role === 'replica') return { history: '', count: ALL_KEYS_COUNT };
-  const replicationHistoryId = replication.former?.id ?? previous?.history ?? '';
+  const replicationHistoryId = replication.formerHistory?.id ?? previous?.history ?? '';
   // A promotion begins a new history, so one that happened unseen counts too.
   if (replicationHistoryId !== (previous?.history ?? ''))
-    return { history: replicationHistoryId, count: server.keys };
+    return { history: replicationHistoryId, count: server.keyCount };
   // The count also follows deletions, or the next key would not count as new.
-  return previous && { history: replicationHistoryId, count: Math.min(previous.count, server.keys) };
+  return previous && { history: replicationHistoryId, count: Math.min(previous.count, server.keyCount) };
 }
 
 /** Returns the copied keys of each node, brought up to date with the nodes' answers. */

@@ -58,7 +58,7 @@ export const isExperimentExercise = (snapshot: TopologySnapshot): boolean =>
   activeExerciseKind(snapshot) === 'experiment';
 
 /** Whether a learner has yet to connect the nodes. */
-export function hasUnfinishedWiringSteps(snapshot: TopologySnapshot): boolean {
+export function hasUnfinishedSetupSteps(snapshot: TopologySnapshot): boolean {
   const step = currentBuiltInStep(snapshot);
   return step ? WIRING_STEPS.includes(step) : activeExerciseKind(snapshot) === 'wiring';
 }

@@ -45,7 +45,7 @@ export const reportNodeInfosOf = (topology: TopologySnapshot): ReportNodeInfo[] 
       role: observedRole(node) ?? '',
       master: monitoredMaster ?? masterOf(node, topology)?.name ?? masterAddress,
       slots: formatSlots(claimedSlotsOf(node)),
-      version: 'server' in node.answer ? node.answer.server.version : undefined,
+      version: 'server' in node.pollResult ? node.pollResult.server.version : undefined,
     };
   });
 

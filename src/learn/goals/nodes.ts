@@ -27,6 +27,6 @@ export const directReplicasOf = (master: NodeSnapshot, snapshot: TopologySnapsho
 export function connectedMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const replication = replicationOf(node);
   const master =
-    replication?.role === 'replica' && replication.link === 'up' ? masterOf(node, snapshot) : undefined;
+    replication?.role === 'replica' && replication.linkStatus === 'up' ? masterOf(node, snapshot) : undefined;
   return master && observedRole(master) === 'master' ? master : undefined;
 }

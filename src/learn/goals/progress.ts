@@ -11,9 +11,9 @@ import { checkMastersHaveDirectlyWrittenKeys, replicatedKeyCountsOf } from './co
 import { builtInStepsOf, currentBuiltInStep } from './exercise-steps';
 import {
   checkAllReplicate,
+  checkHasConnectedReplica,
   checkKeysAreReplicated,
   checkMastersHaveKeys,
-  checkOneReplica,
 } from './replication-goals';
 import {
   checkAllSentinelsMonitor,
@@ -27,7 +27,7 @@ import { chainGoalChecks, checkAllNodesRespond, type GoalCheck, type StepShortco
 
 /** The check of each step, which follows the checks of the state that the step builds on. */
 const CHECKS_BY_STEP = {
-  firstReplica: checkOneReplica,
+  firstReplica: checkHasConnectedReplica,
   secondReplica: checkAllReplicate,
   write: chainGoalChecks(
     checkAllReplicate,

@@ -47,8 +47,8 @@ function findLinkShortcomings(node: NodeSnapshot, snapshot: TopologySnapshot): S
       affectedNodes,
     );
   const pointsToLoopback =
-    ['127.0.0.1', 'localhost'].includes(replication.masterHost) && replication.link === 'down';
-  if (!source || source.intended === 'sentinel' || pointsToLoopback)
+    ['127.0.0.1', 'localhost'].includes(replication.masterHost) && replication.linkStatus === 'down';
+  if (!source || source.intendedRole === 'sentinel' || pointsToLoopback)
     return mistakeShortcoming(
       text(
         '{0} is set to replicate {1}, but there is no master at that address. Use the address on the master’s card.',
@@ -98,7 +98,7 @@ const noReplicaShortcoming: GoalCheck = () =>
     text('No node is a replica yet. Choose a master, and make another node its replica.'),
   );
 
-export const checkOneReplica: GoalCheck = (snapshot) =>
+export const checkHasConnectedReplica: GoalCheck = (snapshot) =>
   snapshot.nodes.some((node) => connectedMasterOf(node, snapshot))
     ? []
     : chainGoalChecks(

@@ -90,7 +90,7 @@ const checkSentinelsKnowAllNodes: GoalCheck = (snapshot) =>
   shortcomingForNodes(
     sentinelsWhoseViewFails(
       snapshot,
-      ({ otherSentinels, replicas, quorumVerdict }) =>
+      ({ otherSentinels, replicas, ckquorumReply: quorumVerdict }) =>
         quorumVerdict.startsWith('OK') &&
         otherSentinels.length >= sentinelNodes(snapshot).length - 1 &&
         replicas.length >= dataNodes(snapshot).length - 1,
@@ -139,7 +139,7 @@ export const findFailedMaster = (snapshot: TopologySnapshot): NodeSnapshot | und
   dataNodes(snapshot).find(
     (node) =>
       !observedRole(node) &&
-      node.answer.kind !== 'pending' &&
+      node.pollResult.kind !== 'pending' &&
       snapshot.nodes
         .flatMap(sentinelViewsOf)
         .some(

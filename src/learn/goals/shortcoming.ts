@@ -6,23 +6,21 @@ import { userActionTitle } from '../../core/model/user-actions';
 /** Something that keeps a step from being done. */
 export interface StepShortcoming {
   /** What is wrong, and what to try. */
-  readonly what: Text;
+  readonly message: Text;
   /** False if the learner or the servers merely have not got that far. */
   readonly isMistake: boolean;
   /** The ids of the nodes whose findings would only repeat a mistake. */
-  readonly nodes?: readonly string[];
+  readonly nodeIds?: readonly string[];
 }
 
 /** Empty if the servers are as they should be. */
 export type GoalCheck = (snapshot: TopologySnapshot) => readonly StepShortcoming[];
 
 export const mistakeShortcoming = (message: Text, nodes: readonly NodeSnapshot[] = []): StepShortcoming[] => [
-  { what: message, isMistake: true, nodes: nodes.map(({ id }) => id) },
+  { message, isMistake: true, nodeIds: nodes.map(({ id }) => id) },
 ];
 
-export const unfinishedShortcoming = (message: Text): StepShortcoming[] => [
-  { what: message, isMistake: false },
-];
+export const unfinishedShortcoming = (message: Text): StepShortcoming[] => [{ message, isMistake: false }];
 
 /** One shortcoming for all of these nodes; none if there are none. */
 export const shortcomingForNodes = (
@@ -44,13 +42,13 @@ export const chainGoalChecks =
   };
 
 export function checkNodesRespond(nodes: readonly NodeSnapshot[]): StepShortcoming[] {
-  const silentNodes = nodes.filter((node) => !observedRole(node));
-  const stoppedNodes = silentNodes.filter(({ container }) => container?.state === 'exited');
+  const unresponsiveNodes = nodes.filter((node) => !observedRole(node));
+  const stoppedNodes = unresponsiveNodes.filter(({ container }) => container?.state === 'exited');
   if (stoppedNodes.length > 0)
     return shortcomingForNodes(stoppedNodes, (names) =>
       text('Stopped: {0}. Use {1} on the card of each stopped node.', names, userActionTitle('startNode')),
     );
-  return shortcomingForNodes(silentNodes, (names) =>
+  return shortcomingForNodes(unresponsiveNodes, (names) =>
     text('No reply from {0}. Wait a moment; if a node is paused, unpause it from its menu.', names),
   );
 }

@@ -14,7 +14,7 @@ import { pastePauseId } from './pauses';
 
 /** @returns also the names that later pastes should remember */
 export function rematchAfterFailover(paste: MatchedPaste): { matched: MatchedPaste; names: NodeNameByAlias } {
-  const { topology, remembered } = paste;
+  const { topology, rememberedNodeNames: remembered } = paste;
   const actualMaster = masterChosenBySentinels(topology);
   const tutorialMaster =
     actualMaster &&
@@ -44,11 +44,11 @@ function findNodePromotedInTutorial(paste: MatchedPaste, master: NodeSnapshot): 
     Object.hasOwn(chosenNodeNames, alias) ? undefined : paste.nodeOf(alias);
   const failovers = lifecycleSteps.filter(({ action }) => action !== 'start');
   const wasPerformed = (one: ServerLifecycleStep): boolean =>
-    progress.done.has(pastePauseId(lifecycleSteps.indexOf(one)));
+    progress.doneIds.has(pastePauseId(lifecycleSteps.indexOf(one)));
   const latestFailover = failovers.findLast(wasPerformed);
   const commandsSinceFailover = commands.slice(
-    latestFailover?.before,
-    failovers.find((one) => !wasPerformed(one))?.before,
+    latestFailover?.nextCommandIndex,
+    failovers.find((one) => !wasPerformed(one))?.nextCommandIndex,
   );
   if (!latestFailover && commandsSinceFailover.some(replicaOfMasterAlias)) return undefined;
   const nodesShownAs = (role: TutorialRole): NodeSnapshot[] =>
@@ -58,8 +58,8 @@ function findNodePromotedInTutorial(paste: MatchedPaste, master: NodeSnapshot): 
   const candidates = dataNodes(topology).filter(
     (node) =>
       observedRole(node) === 'replica' &&
-      node.name !== progress.started &&
-      (latestFailover || node.intended !== 'master'),
+      node.name !== progress.startedNodeName &&
+      (latestFailover || node.intendedRole !== 'master'),
   );
   const nodeAt = (address: PastedServerAlias = ''): NodeSnapshot | undefined => {
     const { port } = splitServerAlias(address);
@@ -68,7 +68,7 @@ function findNodePromotedInTutorial(paste: MatchedPaste, master: NodeSnapshot): 
   const mayBePromoted = (node: NodeSnapshot | undefined): boolean =>
     node === master || candidates.some((one) => one === node);
   const namedNode =
-    nodeAt(latestFailover?.promoted) ??
+    nodeAt(latestFailover?.promotedServer) ??
     [
       ...commandsSinceFailover.map(({ masterInReply }) => nodeAt(masterInReply)),
       ...nodesShownAs('master'),

@@ -24,7 +24,7 @@ export type CommandLocation = Pick<
 >;
 
 /** The destination of the lines that follow. */
-type CliSession =
+type AuthorCliSession =
   | { readonly kind: 'none' }
   /** A heading has named the server. */
   | { readonly kind: 'heading'; readonly server: PastedServerAlias }
@@ -49,11 +49,11 @@ type OpenShell =
   | {
       readonly kind: 'container';
       readonly name: PastedServerAlias;
-      readonly from: string | undefined;
+      readonly outerHost: string | undefined;
       readonly innerHost?: string;
     };
 
-const NO_SESSION: CliSession = { kind: 'none' };
+const NO_SESSION: AuthorCliSession = { kind: 'none' };
 
 export const DEFAULT_ADDRESS_ALIAS = `:${DEFAULT_REDIS_PORT}`;
 
@@ -113,7 +113,7 @@ export class AuthorLocationTracker {
     this.#promptStage = 'idle';
   }
 
-  readOtherProgram(): void {
+  noteOtherShellCommand(): void {
     if (this.#promptStage !== 'used') this.#promptStage = 'idle';
   }
 
@@ -122,7 +122,7 @@ export class AuthorLocationTracker {
     // The container's own prompt is the first after `docker exec`.
     if (
       shell.kind === 'container' &&
-      promptHostname !== shell.from &&
+      promptHostname !== shell.outerHost &&
       (shell.innerHost ?? promptHostname) === promptHostname
     ) {
       this.#shell = { ...shell, innerHost: promptHostname };
@@ -144,7 +144,7 @@ export class AuthorLocationTracker {
   enterShell(name: PastedServerAlias): void {
     const shell = this.#shell;
     const outerHost = shell.kind === 'machine' ? shell.name : undefined;
-    this.#shell = { kind: 'container', name, from: outerHost };
+    this.#shell = { kind: 'container', name, outerHost };
     this.openRedisPrompt(name, DEFAULT_ADDRESS_ALIAS, undefined);
     // A list of such lines offers a choice, or opens several terminals.
     if (this.#promptStage === 'listed') this.#mayHaveSwitchedServer = true;
@@ -153,7 +153,7 @@ export class AuthorLocationTracker {
   leaveContainer(): void {
     const shell = this.#shell;
     if (shell.kind !== 'container') return;
-    this.#shell = shell.from ? { kind: 'machine', name: shell.from } : { kind: 'unknown' };
+    this.#shell = shell.outerHost ? { kind: 'machine', name: shell.outerHost } : { kind: 'unknown' };
   }
 
   /** The server that redis-cli reaches from the open shell, or from the container of `docker exec`. */
@@ -229,7 +229,7 @@ export class AuthorLocationTracker {
       this.openUnparsedPrompt(session.sentence, true);
   }
 
-  connect(host: string | undefined, port: number): void {
+  noteConnectCommand(host: string | undefined, port: number): void {
     const session = this.#session;
     const address = serverAliasForAddress(host, port);
     this.openRedisPrompt(address, address, session.kind === 'open' ? session.database : undefined);

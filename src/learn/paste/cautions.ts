@@ -67,14 +67,14 @@ export class PastedCommandChecker {
       (mayNotBeCommand(command) ? undefined : this.#explainWrongShape(args)) ??
       describeWhyUncertain(command) ??
       this.#explainWrongArity(command) ??
-      this.#explainDestructiveCommand(call?.action === 'call' ? call.operands : args, args, node) ??
-      (call?.action === 'create' ? undefined : this.#explainMissingCluster(args)) ??
+      this.#explainDestructiveCommand(call?.subcommand === 'call' ? call.operands : args, args, node) ??
+      (call?.subcommand === 'create' ? undefined : this.#explainMissingCluster(args)) ??
       (call ? this.#explainClusterToolCall(call) : node && this.#explainNoEffect(args, node, argumentNode))
     );
   }
 
   #explainWrongArity({ args, expectsError }: PastedCommand): Text | undefined {
-    const listedCommand = findServerCommandInfo(this.paste.list, args);
+    const listedCommand = findServerCommandInfo(this.paste.commandList, args);
     return listedCommand && !matchesArity(listedCommand, args) && !expectsError
       ? text('has the wrong number of arguments')
       : undefined;
@@ -121,7 +121,7 @@ export class PastedCommandChecker {
 
   #explainClusterToolCall(call: ClusterToolCall): Text | undefined {
     const why = whyClusterToolCannotRun(call, this.paste.topology);
-    if (why || call.action !== 'create') return why;
+    if (why || call.subcommand !== 'create') return why;
     const nodes = nodesAtCallAddresses(call, this.paste.topology);
     if (
       this.#isClusterCreated ||

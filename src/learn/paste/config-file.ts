@@ -7,10 +7,10 @@ import { configFileAlias, configPathIn } from './server-start';
 export interface ConfigFileOrigin {
   readonly path?: string | undefined;
   /** The machine or container that has the file. */
-  owner?: PastedServerAlias | undefined;
+  hostAlias?: PastedServerAlias | undefined;
   port?: number;
   /** The server that gets the lines as options or variables, instead of in a file. */
-  readonly service?: PastedServerAlias | undefined;
+  readonly inlineConfigServer?: PastedServerAlias | undefined;
 }
 
 /** Follows which server's configuration file a tutorial is showing. */
@@ -31,7 +31,7 @@ export class ConfigFileTracker {
     this.#beginFile(names.length === 1 ? (configFileAlias(line) ?? machine) : undefined);
     const path = names.length === 1 ? configPathIn(line) : undefined;
     const port = this.server?.startsWith(':') ? splitServerAlias(this.server).port : undefined;
-    this.origin = port === undefined ? { path, owner: machine } : { path, owner: machine, port };
+    this.origin = port === undefined ? { path, hostAlias: machine } : { path, hostAlias: machine, port };
     if (this.server !== undefined) this.state = 'shown';
   }
 

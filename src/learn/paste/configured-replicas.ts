@@ -10,13 +10,13 @@ import { findServerArgument } from './rewrite-command';
 /** Where a command would run. */
 export interface CommandTarget {
   readonly node: NodeSnapshot | undefined;
-  readonly caution?: Text;
+  readonly reasonToSkip?: Text;
   readonly remark?: Text;
 }
 
 interface ConfiguredReplicas {
   /** The nodes whose servers a reply shows to be replicas. */
-  readonly shownReplicas: readonly NodeSnapshot[];
+  readonly replicasInReplies: readonly NodeSnapshot[];
   /** The nodes for each `replicaof` line that needs them. Other commands have no entry. */
   readonly targetsByCommand: ReadonlyMap<PastedCommand, readonly CommandTarget[]>;
 }
@@ -48,7 +48,7 @@ export function assignReplicaOfLinesToNodes(paste: MatchedPaste): ConfiguredRepl
   const remark = text('a line of a replica’s configuration');
   const uncertainTarget = (node: NodeSnapshot): CommandTarget => ({
     node,
-    caution: text('the text does not say whether this node gets the line too'),
+    reasonToSkip: text('the text does not say whether this node gets the line too'),
   });
   // Next to a typed command, a file may only show another way to connect the same replica.
   const hasTypedReplicaOf = assignedLines.some(({ sourceForm }) => sourceForm !== 'config');
@@ -100,5 +100,5 @@ export function assignReplicaOfLinesToNodes(paste: MatchedPaste): ConfiguredRepl
       { node: nodeOfCommand(typedLine) },
       ...remainingReplicas.map(uncertainTarget),
     ]);
-  return { shownReplicas, targetsByCommand };
+  return { replicasInReplies: shownReplicas, targetsByCommand };
 }

@@ -8,7 +8,7 @@ import { isServerStartLine, parseServerStartLine } from './server-start';
 
 export interface ServerLifecycleStep {
   /** The position of the next command. */
-  readonly before: number;
+  readonly nextCommandIndex: number;
   /** `wait`: a command has begun a failover. */
   readonly action: 'stop' | 'pause' | 'start' | 'restart' | 'wait';
   readonly line: string;
@@ -16,10 +16,10 @@ export interface ServerLifecycleStep {
   /** The sentence that announces it. If this is its line too, the text has no command for it. */
   readonly sentence?: string | undefined;
   /** The server that a sentinel's log shows to be the next master. */
-  readonly promoted?: PastedServerAlias | undefined;
+  readonly promotedServer?: PastedServerAlias | undefined;
 }
 
-type UnpositionedLifecycleStep = Omit<ServerLifecycleStep, 'before'>;
+type UnpositionedLifecycleStep = Omit<ServerLifecycleStep, 'nextCommandIndex'>;
 
 function actionOf(verb: string): ServerLifecycleStep['action'] {
   if (verb === 'pause' || verb === 'restart') return verb;
@@ -83,7 +83,8 @@ const MAX_SENTENCE_LENGTH = 200;
 export function lifecycleStepsInProse(line: string): UnpositionedLifecycleStep[] {
   if (line.length > MAX_SENTENCE_LENGTH) return [];
   const [, host, port] = /\+switch-master \S+ \S+ \d+ (\S+) (\d+)/.exec(line) ?? [];
-  if (port) return [{ action: 'stop', line, sentence: line, promoted: serverAliasForAddress(host, port) }];
+  if (port)
+    return [{ action: 'stop', line, sentence: line, promotedServer: serverAliasForAddress(host, port) }];
   const action = STOP_SENTENCE_PATTERN.test(line) ? 'stop' : START_SENTENCE_PATTERN.test(line) && 'start';
   return action && !EXPLANATION_PATTERN.test(line) ? [{ action, line, sentence: line }] : [];
 }
@@ -103,12 +104,12 @@ function lifecycleStepsOfCommand(
   const nextCommandIndex = index + 1;
   if (mayNotBeCommand(command)) return [];
   if (matchesCommandName(args, 'SENTINEL FAILOVER', 'FAILOVER', 'CLUSTER FAILOVER') && !line.includes('<'))
-    return nextCommandIndex < commands.length ? [{ before: nextCommandIndex, action: 'wait', line }] : [];
+    return nextCommandIndex < commands.length ? [{ nextCommandIndex, action: 'wait', line }] : [];
   if (!takesServerDown(command, commands.length)) return [];
   const actions = matchesCommandName(args, 'DEBUG SLEEP')
     ? (['pause', 'start'] as const)
     : (['stop'] as const);
-  return actions.map((action) => ({ before: nextCommandIndex, action, line }));
+  return actions.map((action) => ({ nextCommandIndex, action, line }));
 }
 
 export const isStopOrPause = ({ action }: UnpositionedLifecycleStep): boolean =>
@@ -123,18 +124,18 @@ export function mergeLifecycleSteps(
 ): ServerLifecycleStep[] {
   const firstSetupCommandIndex = commands.findIndex(({ line }) => TOPOLOGY_SETUP_COMMAND_PATTERN.test(line));
   const candidates = [...commands.flatMap(lifecycleStepsOfCommand), ...stepsFromText]
-    .filter(({ before }) => before > firstSetupCommandIndex)
-    .sort((a, b) => a.before - b.before);
+    .filter(({ nextCommandIndex: before }) => before > firstSetupCommandIndex)
+    .sort((a, b) => a.nextCommandIndex - b.nextCommandIndex);
   const lastStopIndex = candidates.findLastIndex((one) => isStopOrPause(one) && !isOnlyInProse(one));
   const mergedSteps: ServerLifecycleStep[] = [];
   let stoppedCount = 0;
   let pendingSentence: string | undefined;
   for (const [i, step] of candidates.entries()) {
     const last = mergedSteps.at(-1);
-    const command = commands[step.before - 1];
+    const command = commands[step.nextCommandIndex - 1];
     const stopIndex = mergedSteps.findLastIndex((other) => isStopOrPause(other) || other.action === 'wait');
-    if (step.promoted && mergedSteps[stopIndex])
-      mergedSteps[stopIndex] = { ...mergedSteps[stopIndex], promoted: step.promoted };
+    if (step.promotedServer && mergedSteps[stopIndex])
+      mergedSteps[stopIndex] = { ...mergedSteps[stopIndex], promotedServer: step.promotedServer };
     else if (isStopOrPause(step) && isOnlyInProse(step) && (i < lastStopIndex || stoppedCount > 0))
       pendingSentence = step.line;
     else if (isStopOrPause(step)) {
@@ -146,7 +147,9 @@ export function mergeLifecycleSteps(
       stoppedCount--;
       // The server was restarted to read its file, whose line has run as a command here.
       const isReload =
-        command?.sourceForm === 'config' && replicaOfMasterAlias(command) && last?.before === step.before;
+        command?.sourceForm === 'config' &&
+        replicaOfMasterAlias(command) &&
+        last?.nextCommandIndex === step.nextCommandIndex;
       if (isReload) mergedSteps.pop();
       else mergedSteps.push({ ...step, action: 'start' });
     } else if (last?.action === 'start' && isOnlyInProse(last) && !isOnlyInProse(step))

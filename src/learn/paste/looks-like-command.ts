@@ -20,7 +20,7 @@ export function looksLikeCommand(line: string, commandList: readonly ServerComma
   if (matchesCommandName(args, 'SENTINEL'))
     return SENTINEL_COMMAND_PATTERN.test(cleaned) && /^(?:[a-z-]+|[A-Z-]+)$/.test(args[1] ?? '');
   if (/^info \w*[:<[]/i.test(cleaned)) return false;
-  if (rateProseLikelihood(cleaned) === 'yes') return false;
+  if (looksLikeProse(cleaned) === 'yes') return false;
   const listedCommand = findListedCommand(args, commandList);
   if (!listedCommand)
     return (
@@ -74,7 +74,7 @@ export const hasSentencePunctuation = (line: string): boolean =>
   SENTENCE_PUNCTUATION_PATTERN.test(withoutQuotesAndComment(line).trimEnd());
 
 /** `maybe`: it is a valid command, but people rarely write one that way. */
-export function rateProseLikelihood(line: string): 'yes' | 'maybe' | 'no' {
+export function looksLikeProse(line: string): 'yes' | 'maybe' | 'no' {
   const bareText = withoutQuotesAndComment(line);
   // In `client tracking on` or `bitop and dest a b`, "on" and "and" are options, not signs of an English sentence.
   const hasOptions = /^(?:acl|client|bitop|failover|sort(?:_ro)? \S+ by|\w+\.\w+) /.test(bareText);

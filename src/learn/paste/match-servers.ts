@@ -36,20 +36,20 @@ export interface ServerAliasMention {
   /** Whether only a cluster has that command. */
   readonly isClusterCommand?: boolean;
   /** The role that the command or its reply shows the server to have once the servers are connected. */
-  readonly role?: 'master' | 'replica' | undefined;
+  readonly roleOnceConnected?: 'master' | 'replica' | undefined;
 }
 
 export interface ServerMatchingClues {
   readonly mentions: readonly ServerAliasMention[];
   readonly aliasGroups: readonly ServerAliasGroup[];
   /** The addresses from which `--cluster create` makes the cluster, in its order. */
-  readonly created: readonly PastedServerAlias[];
+  readonly clusterCreateAliases: readonly PastedServerAlias[];
   /** Whether the text connects replicas without saying which servers they are. */
   readonly hasUnnamedReplicas: boolean;
   /** The nodes that the user has chosen for this paste. */
   readonly chosenNodeNames: NodeNameByAlias;
   /** The nodes that earlier pastes have established. */
-  readonly remembered: NodeNameByAlias;
+  readonly rememberedNodeNames: NodeNameByAlias;
 }
 
 /** The first ports that nearly all tutorials use. */
@@ -98,15 +98,16 @@ function proposeMatches(clues: ServerMatchingClues, topology: TopologySnapshot):
     (aliases.some((alias) => /sentinel|:26\d{3}$/i.test(alias) && !isUnidentifiedServerAlias(alias)) &&
       !clues.mentions.some(({ alias, mustBeDataNode }) => mustBeDataNode && aliases.includes(alias)));
   /** The first role that the text shows. A failover may change it later. */
-  const roleOf = (aliases: ServerAliases): ServerAliasMention['role'] =>
-    clues.mentions.find(({ alias, role }) => role && aliases.includes(alias))?.role;
+  const roleOf = (aliases: ServerAliases): ServerAliasMention['roleOnceConnected'] =>
+    clues.mentions.find(({ alias, roleOnceConnected: role }) => role && aliases.includes(alias))
+      ?.roleOnceConnected;
 
   return [false, true].flatMap((forSentinels) => {
     const servers = groups.filter((aliases) => isSentinel(aliases) === forSentinels);
     const nodes = topology.nodes
-      .filter(({ intended }) => (intended === 'sentinel') === forSentinels)
+      .filter(({ intendedRole: intended }) => (intended === 'sentinel') === forSentinels)
       .sort((a, b) => a.index - b.index);
-    const matcher = new ServerMatcher(servers, nodes, clues.remembered);
+    const matcher = new ServerMatcher(servers, nodes, clues.rememberedNodeNames);
     const master =
       forSentinels || topology.shape === 'cluster' ? undefined : (authoritativeMaster(topology) ?? nodes[0]);
     // A rule that makes a replica of the master, or the reverse, does not hold for this text.
@@ -132,11 +133,13 @@ function proposeMatches(clues: ServerMatchingClues, topology: TopologySnapshot):
         .some((alias) => /[a-z][-_]?0$/i.test(splitServerAlias(alias).name) && !isNodeOrContainerId(alias));
       matcher.serversInScope = serversInScope;
       matcher.matchEach((aliases) => firstDefined(aliases, (alias) => findNodeByRealAlias(alias, topology)));
-      matcher.matchEach((aliases) => findNodeAssignedToAliases(clues.remembered, aliases, topology));
+      matcher.matchEach((aliases) => findNodeAssignedToAliases(clues.rememberedNodeNames, aliases, topology));
       if (ports.every((port) => nodeAtPort(port, nodes)))
         matcher.matchAllOrNone((aliases) => nodeAtPort(portOf(aliases), nodes));
       matcher.matchInOrder(
-        clues.created.flatMap((alias) => serversInScope.filter((aliases) => aliases.includes(alias))),
+        clues.clusterCreateAliases.flatMap((alias) =>
+          serversInScope.filter((aliases) => aliases.includes(alias)),
+        ),
       );
       const nodeForPort = inferPortScheme(ports, nodes);
       matchIfRolesKept((aliases) => nodeForPort(portOf(aliases)));

@@ -19,7 +19,7 @@ import { isCommandAcceptedBySentinels } from './sentinel-files';
 
 export function serverMentionsInPaste(paste: ParsedPaste): ServerAliasMention[] {
   const firstReplicaOfIndex = paste.commands.findIndex(replicaOfMasterAlias);
-  const firstInterruptionIndex = paste.lifecycleSteps[0]?.before ?? paste.commands.length;
+  const firstInterruptionIndex = paste.lifecycleSteps[0]?.nextCommandIndex ?? paste.commands.length;
   const serversQueriedAsSentinel = new Set(
     paste.commands
       .filter(({ args }) => matchesCommandName(args, 'SENTINEL', 'INFO SENTINEL'))
@@ -45,7 +45,7 @@ export function serverMentionsInPaste(paste: ParsedPaste): ServerAliasMention[] 
           isCommandAcceptedBySentinels(command.args) ||
           serversQueriedAsSentinel.has(command.server)
         ),
-      role: mention.alias === command.server ? role : undefined,
+      roleOnceConnected: mention.alias === command.server ? role : undefined,
     }));
   });
 }
@@ -62,7 +62,7 @@ export function serverMentionsInCommand({
     const mentions = call.addresses.map(
       (address, i): ServerAliasMention => ({
         alias: serverAliasForAddressText(address),
-        usedAs: call.action === 'add-node' && i === 0 ? 'joining' : undefined,
+        usedAs: call.subcommand === 'add-node' && i === 0 ? 'joining' : undefined,
       }),
     );
     replaceNodeIdsInCall(call, (alias) => `${mentions.push({ alias })}`);
@@ -100,7 +100,7 @@ export function findClusterCreateAliases(
     mentions.filter(({ alias }) => aliases.includes(alias)).length;
   const lists = commands
     .flatMap(({ args }) => parseClusterToolLine(args) ?? [])
-    .filter(({ action, addresses }) => action === 'create' && addresses.length <= nodes.length)
+    .filter(({ subcommand: action, addresses }) => action === 'create' && addresses.length <= nodes.length)
     .map(({ addresses }) => addresses.map(serverAliasForAddressText));
   return lists.sort((a, b) => mentionCount(b) - mentionCount(a))[0] ?? [];
 }

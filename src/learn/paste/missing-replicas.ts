@@ -5,18 +5,18 @@ import type { PastePlan, PlannedPasteCommand } from './plan-paste';
 
 /** Warns of the replicas that the text relies on, and that will not exist after the ticked commands. */
 export function warnOfMissingReplicas(
-  { commands, shownReplicas }: PastePlan,
+  { commands, replicasInReplies: shownReplicas }: PastePlan,
   topology: TopologySnapshot,
 ): Text[] {
   if (topology.shape === 'cluster') return [];
   const nodes = dataNodes(topology);
   const checkedCommands = commands.filter(({ isChecked }) => isChecked);
   const replicaOfCommands = checkedCommands.filter(
-    ({ line, target }) => target && /^(?:replica|slave)of /i.test(line),
+    ({ line, argumentNode: target }) => target && /^(?:replica|slave)of /i.test(line),
   );
   const monitorCommands = checkedCommands.filter(({ line }) => /^sentinel +monitor /i.test(line));
   const isTarget = (plannedCommands: readonly PlannedPasteCommand[], { id }: NodeSnapshot): boolean =>
-    plannedCommands.some(({ target }) => target?.id === id);
+    plannedCommands.some(({ argumentNode: target }) => target?.id === id);
   // A master of the text is a replica only after a failover.
   const unconnectedMasters = nodes.filter(
     (one) =>

@@ -7,18 +7,18 @@ import type { ParsedPaste } from './paste';
 /** How far a run has come, and what the user has decided. */
 export interface PasteProgress {
   /** The position of the first command after the latest pause. */
-  readonly from: number;
+  readonly resumeIndex: number;
   /** The ids of commands and pauses. */
-  readonly done: ReadonlySet<string>;
+  readonly doneIds: ReadonlySet<string>;
   /** By command id: whether the user has ticked or unticked the command. */
   readonly isCheckedByCommandId: ReadonlyMap<string, boolean>;
   /** The node that was started at the latest pause. */
-  readonly started?: string | undefined;
+  readonly startedNodeName?: string | undefined;
 }
 
 export const INITIAL_PASTE_PROGRESS: PasteProgress = {
-  from: 0,
-  done: new Set(),
+  resumeIndex: 0,
+  doneIds: new Set(),
   isCheckedByCommandId: new Map(),
 };
 
@@ -27,9 +27,9 @@ export interface PasteContext {
   readonly topology: TopologySnapshot;
   /** The console's node, for commands that name none. */
   readonly consoleNode: NodeSnapshot;
-  readonly list: readonly ServerCommandInfo[];
+  readonly commandList: readonly ServerCommandInfo[];
   readonly chosenNodeNames: NodeNameByAlias;
-  readonly remembered: NodeNameByAlias;
+  readonly rememberedNodeNames: NodeNameByAlias;
 }
 
 /** A paste with its context, once its servers have been given their nodes. */

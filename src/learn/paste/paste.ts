@@ -7,7 +7,7 @@ export interface SkippedPasteLine {
   /** `session`: it only opens or closes redis-cli. `mode`: redis-cli does the work itself, as with `--scan`. */
   readonly why: 'comment' | 'reply' | 'text' | 'config' | 'shell' | 'session' | 'mode' | 'variable' | 'quote';
   /** Whether the line connects servers, so that the topology will differ from the tutorial's without it. */
-  readonly matters: boolean;
+  readonly affectsTopology: boolean;
 }
 
 /** The content of a pasted text, whatever the topology. */

@@ -50,7 +50,7 @@ export interface PastedCommand {
   /** Whether the author was at `127.0.0.1:6379`, by the prompt or the call of redis-cli. */
   readonly isAtDefaultAddress?: boolean;
   /** Set if the text gives its server no name, but shows its role. */
-  readonly role?: TutorialRole | undefined;
+  readonly unnamedServerRole?: TutorialRole | undefined;
   /** The sentence in which it stood, if the code there names no server of its own. */
   readonly enclosingSentence?: string;
   /** Its reply went to a pipe or a file. */
@@ -65,7 +65,7 @@ export interface PastedCommand {
   replicaCountInReply?: number;
   readonly section?: SameServerSection | undefined;
   /** The configuration file of which it is a line. */
-  file?: ConfigFileOrigin;
+  configFile?: ConfigFileOrigin;
   /** The text says only that its server is a replica, so the console's node will do if that is one. */
   readonly isForAnyReplica?: true;
   /** It is a line of the one file that all sentinels have. */

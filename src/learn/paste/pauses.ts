@@ -23,7 +23,7 @@ export interface PastePause {
   /** Also the alias under which the user chooses its node. */
   readonly id: string;
   /** The position of the next command. */
-  readonly before: number;
+  readonly nextCommandIndex: number;
   readonly why: Text;
   /** The text's own words. */
   readonly quotedText: string;
@@ -33,9 +33,9 @@ export interface PastePause {
   readonly node: NodeSnapshot | undefined;
   readonly line?: string;
   /** Set if the pause is there because a node has another role than in the text. It ends when that changes. */
-  readonly isMismatch?: true;
+  readonly isRoleMismatch?: true;
   /** Offered beside a change of roles: the text's server becomes the present master. */
-  readonly instead?: { readonly server: PastedServerAlias; readonly master: NodeSnapshot };
+  readonly alternativeMatch?: { readonly server: PastedServerAlias; readonly master: NodeSnapshot };
 }
 
 export const pastePauseId = (position: number): string => `?pause ${position}`;
@@ -55,10 +55,10 @@ function whyPaused(action: ServerLifecycleStep['action']): Text {
 
 export function findNextPastePause(paste: MatchedPaste): PastePause | undefined {
   const { lifecycleSteps, commands, servers, topology, progress, chosenNodeNames, consoleNode } = paste;
-  const position = lifecycleSteps.findIndex((_, i) => !progress.done.has(pastePauseId(i)));
+  const position = lifecycleSteps.findIndex((_, i) => !progress.doneIds.has(pastePauseId(i)));
   const nextStep = lifecycleSteps[position];
   if (!nextStep) return undefined;
-  const { action, before, line, sentence = '' } = nextStep;
+  const { action, nextCommandIndex: before, line, sentence = '' } = nextStep;
   const id = pastePauseId(position);
   const previousCommand = commands[before - 1];
   const command =
@@ -79,12 +79,13 @@ export function findNextPastePause(paste: MatchedPaste): PastePause | undefined 
     const namedNodes = nodesOf(words.flatMap((word) => [word, `:${word}`, `${word}:${DEFAULT_REDIS_PORT}`]));
     const roles = stopPhrase.match(/[主从]|master|primary|slave|replica(?!t)|sentinel|哨兵/gi) ?? [];
     const isMaster =
-      command?.role === 'master' || (roles.length > 0 && roles.every((role) => /^[主mp]/i.test(role)));
+      command?.unnamedServerRole === 'master' ||
+      (roles.length > 0 && roles.every((role) => /^[主mp]/i.test(role)));
     return soleValue(namedNodes) ?? (isMaster ? authoritativeMaster(topology) : undefined);
   };
   return {
     id,
-    before,
+    nextCommandIndex: before,
     action,
     why: whyPaused(action),
     quotedText: [...new Set([sentence, line])].filter(Boolean).join(' … '),
@@ -104,11 +105,17 @@ export function findRoleMismatchPause(
   const id = `?role ${commandIndex}`;
   const isRejected = roles.rejectsWrite(command, node);
   // After a failover, a write without a printed reply is hardly meant to fail.
-  const needsMaster = progress.from > 0 && isRejected && !command.expectsError;
+  const needsMaster = progress.resumeIndex > 0 && isRejected && !command.expectsError;
   const expectedRole = command.roleInReply ?? (needsMaster ? 'master' : undefined);
   const role = roles.roleOf(node);
-  if (!expectedRole || !role || progress.done.has(id)) return undefined;
-  const pause = { id, before: commandIndex, quotedText: command.line, node, isMismatch: true } as const;
+  if (!expectedRole || !role || progress.doneIds.has(id)) return undefined;
+  const pause = {
+    id,
+    nextCommandIndex: commandIndex,
+    quotedText: command.line,
+    node,
+    isRoleMismatch: true,
+  } as const;
   if (role === expectedRole) {
     const spareNode = roles.findSpareNode(node, command.replicaCountInReply ?? 0);
     const line = `REPLICAOF ${formatHostPortArgs(node)}`;
@@ -124,7 +131,9 @@ export function findRoleMismatchPause(
       : expectsReplicaMessage(node);
   const { server } = command;
   const master = roles.masterOf(node);
-  const remapField = server && master && roles.roleOf(master) === 'master' && { instead: { server, master } };
+  const remapField = server &&
+    master &&
+    roles.roleOf(master) === 'master' && { alternativeMatch: { server, master } };
   return { ...pause, why, ...planRoleChange(node, roles), ...remapField };
 }
 
@@ -169,7 +178,7 @@ export type PastePauseState = 'early' | 'open' | 'settling' | 'done';
 
 /** @param runId the node's run id when the pause began */
 export function pastePauseStateOf(
-  { action, node, isMismatch }: PastePause,
+  { action, node, isRoleMismatch: isMismatch }: PastePause,
   topology: TopologySnapshot,
   runId?: string,
 ): PastePauseState {
@@ -193,12 +202,14 @@ function areRolesStable(topology: TopologySnapshot): boolean {
   const views = topology.nodes.flatMap(sentinelViewsOf);
   const hasAutomaticFailover = views.length > 0 || topology.shape === 'cluster';
   return dataNodes(topology).every((node) => {
-    const { answer } = node;
+    const { pollResult } = node;
     if (!isContainerRunning(node)) return viewsOfMaster(topology.nodes, node).length === 0;
-    if (answer.kind !== 'data' || answer.cluster?.state === 'fail') return false;
-    if (answer.replication.role === 'master')
+    if (pollResult.kind !== 'data' || pollResult.cluster?.state === 'fail') return false;
+    if (pollResult.replication.role === 'master')
       return !views.some(({ replicas }) => replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)));
     const master = masterOf(node, topology);
-    return master && !isContainerRunning(master) ? !hasAutomaticFailover : answer.replication.link === 'up';
+    return master && !isContainerRunning(master)
+      ? !hasAutomaticFailover
+      : pollResult.replication.linkStatus === 'up';
   });
 }

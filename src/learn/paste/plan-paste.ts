@@ -1,4 +1,4 @@
-import { containerHealth } from '../../core/model/health/node-health';
+import { healthIfContainerNotRunning } from '../../core/model/health/node-health';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, dataNodes, sentinelNodes } from '../../core/model/topology';
@@ -50,17 +50,17 @@ export interface PlannedPasteCommand {
   /** The database that the tutorial has selected; undefined if it does not say. */
   readonly database: number | undefined;
   /** The tutorial's words that were replaced. */
-  readonly replaced: readonly string[];
+  readonly replacedWords: readonly string[];
   /** The node whose id or address it has. */
-  readonly target: NodeSnapshot | undefined;
+  readonly argumentNode: NodeSnapshot | undefined;
   /** Why it cannot run yet. */
-  readonly obstacle: Text | undefined;
+  readonly whyCannotRun: Text | undefined;
   /** Why it runs only if the user asks for it. */
-  readonly caution: Text | undefined;
+  readonly reasonToSkip: Text | undefined;
   readonly remark: Text | undefined;
   readonly expectsError: boolean;
   /** Its position among the text's commands. */
-  readonly at: number;
+  readonly commandIndex: number;
   readonly isChecked: boolean;
 }
 
@@ -68,16 +68,16 @@ export interface PastePlan {
   /** The commands that have not run. After the pause, their nodes may still change. */
   readonly commands: readonly PlannedPasteCommand[];
   /** The next place at which the run needs the user. */
-  readonly pause?: PastePause | undefined;
+  readonly nextPause?: PastePause | undefined;
   /** The masters of the text after the ticked commands before the pause. */
   readonly masters: readonly NodeSnapshot[];
   /** The node names that later pastes should remember. */
-  readonly names: NodeNameByAlias;
+  readonly nodeNamesToRemember: NodeNameByAlias;
   readonly servers: readonly TutorialServer[];
   /** The servers that a command refers to. */
   readonly mentionedServers: readonly TutorialServer[];
   /** The nodes whose servers a reply shows to be replicas. */
-  readonly shownReplicas: readonly NodeSnapshot[];
+  readonly replicasInReplies: readonly NodeSnapshot[];
   /** Set if it has no commands because the text exceeds {@link PASTE_LIMITS}. */
   readonly isTooLarge?: true;
 }
@@ -103,9 +103,9 @@ export function planPaste(paste: ParsedPaste, context: PasteContext): PastePlan 
       commands: [],
       servers: [],
       mentionedServers: [],
-      shownReplicas: [],
+      replicasInReplies: [],
       masters: [],
-      names: {},
+      nodeNamesToRemember: {},
       isTooLarge: true,
     };
   const clusterCreateAliases = findClusterCreateAliases(paste.commands, mentions, topology);
@@ -115,10 +115,10 @@ export function planPaste(paste: ParsedPaste, context: PasteContext): PastePlan 
   const rememberedNodeNames = rememberedNamesWithConsoleNode(paste, context);
   const clues = {
     ...context,
-    remembered: rememberedNodeNames,
+    rememberedNodeNames,
     mentions,
     aliasGroups,
-    created: clusterCreateAliases,
+    clusterCreateAliases,
     hasUnnamedReplicas,
   };
   const proposedMatch = toMatchedPaste(
@@ -139,17 +139,27 @@ export function planPaste(paste: ParsedPaste, context: PasteContext): PastePlan 
       mentions.some(({ alias, isClusterCommand }) => isClusterCommand && aliases.includes(alias)),
   );
   const lastCreateIndex = paste.commands.findLastIndex(
-    ({ args }) => parseClusterToolLine(args)?.action === 'create',
+    ({ args }) => parseClusterToolLine(args)?.subcommand === 'create',
   );
   const commands = paste.commands.flatMap((command, i) => {
     if (takesServerDown(command, paste.commands.length)) return [];
     const call = parseClusterToolLine(command.args);
-    const { args, replaced, obstacle, target, clusterToolNode } = call
+    const {
+      args,
+      replacedWords: replaced,
+      whyCannotRun: obstacle,
+      argumentNode: target,
+      clusterToolNode,
+    } = call
       ? rewriteClusterToolCallForTopology(call, matched)
       : rewriteCommandForTopology(command, matched, mapMasterName);
     const nodesByRole = nodeOf(command.server)
       ? []
-      : roles.nodesByRole(command, paste.commands, i === progress.from ? progress.started : undefined);
+      : roles.nodesByRole(
+          command,
+          paste.commands,
+          i === progress.resumeIndex ? progress.startedNodeName : undefined,
+        );
     const unmatchedAliases = serverMentionsInCommand(command)
       .map(({ alias }) => alias)
       .filter((alias) => !nodeOf(alias))
@@ -165,10 +175,10 @@ export function planPaste(paste: ParsedPaste, context: PasteContext): PastePlan 
     // A `create` that fails in the text may work here, and would then stand in the way of the one that the text goes on
     // with.
     const retryCaution =
-      call?.action === 'create' && command.expectsError && i < lastCreateIndex
+      call?.subcommand === 'create' && command.expectsError && i < lastCreateIndex
         ? text('fails in the text, which tries again below')
         : undefined;
-    const rows = targets.map(({ node, caution, remark }, targetIndex): PlannedPasteCommand => {
+    const rows = targets.map(({ node, reasonToSkip: caution, remark }, targetIndex): PlannedPasteCommand => {
       const id = `${i}.${targetIndex}`;
       const commandCaution =
         ((obstacle || !node) && !mayNotBeCommand(command) ? missingNodesCaution : undefined) ??
@@ -177,44 +187,46 @@ export function planPaste(paste: ParsedPaste, context: PasteContext): PastePlan 
       const finalCaution = commandCaution ?? roles.explainRoleConflict(command, node, target) ?? caution;
       const isChecked = progress.isCheckedByCommandId.get(id) ?? !finalCaution;
       const runsBeforeNextPause = (): boolean =>
-        i >= progress.from && !progress.done.has(id) && (!pause || i < pause.before);
+        i >= progress.resumeIndex && !progress.doneIds.has(id) && (!pause || i < pause.nextCommandIndex);
       if (node && runsBeforeNextPause() && (progress.isCheckedByCommandId.get(id) ?? !commandCaution))
         pause = findRoleMismatchPause(command, i, node, roles, matched) ?? pause;
       if (isChecked && runsBeforeNextPause()) roles.noteCheckedCommand(command, node, target);
       return {
         id,
-        at: i,
+        commandIndex: i,
         isChecked,
         node,
         nodes: node ? [node] : [],
         unmatchedAliases,
         line: args === command.args ? command.line : joinCommandLine(args),
         database:
-          node?.intended === 'sentinel' || Number.isNaN(command.database) ? undefined : command.database,
-        replaced,
-        target,
-        obstacle: node ? (explainNotRunning(node) ?? obstacle) : chooseNodeMessage(command.server ?? ''),
-        caution: finalCaution,
+          node?.intendedRole === 'sentinel' || Number.isNaN(command.database) ? undefined : command.database,
+        replacedWords: replaced,
+        argumentNode: target,
+        whyCannotRun: node ? (explainNotRunning(node) ?? obstacle) : chooseNodeMessage(command.server ?? ''),
+        reasonToSkip: finalCaution,
         remark:
           remark ??
-          (nodesByRole.length > 0 && command.role === 'replica'
+          (nodesByRole.length > 0 && command.unnamedServerRole === 'replica'
             ? text('the text does not say which replica')
             : remarkForCommand(command)),
         expectsError: command.expectsError === true || roles.rejectsWrite(command, node),
       };
     });
-    if (missingNodesCaution && !retryCaution && call?.action === 'create')
+    if (missingNodesCaution && !retryCaution && call?.subcommand === 'create')
       commandChecker.noteClusterCreateTooLarge();
     return matchesCommandName(args, 'SENTINEL') || nodesByRole.length > 1 ? mergeRows(rows, progress) : rows;
   });
   return {
-    commands: commands.filter(({ id, at }) => at >= progress.from && !progress.done.has(id)),
-    pause,
+    commands: commands.filter(
+      ({ id, commandIndex: at }) => at >= progress.resumeIndex && !progress.doneIds.has(id),
+    ),
+    nextPause: pause,
     masters: roles.masters(pause?.action === 'start' ? pause.node : undefined),
-    names,
+    nodeNamesToRemember: names,
     servers,
     mentionedServers: servers.filter(({ aliases }) => mentions.some(({ alias }) => aliases.includes(alias))),
-    shownReplicas: replicaOfAssignments.shownReplicas,
+    replicasInReplies: replicaOfAssignments.replicasInReplies,
   };
 }
 
@@ -246,16 +258,18 @@ function mergeRows(
   rows: readonly PlannedPasteCommand[],
   { isCheckedByCommandId }: PasteProgress,
 ): PlannedPasteCommand[] {
-  const runnableRows = rows.filter(({ caution, obstacle }) => !caution && !obstacle);
+  const runnableRows = rows.filter(
+    ({ reasonToSkip: caution, whyCannotRun: obstacle }) => !caution && !obstacle,
+  );
   const rowsToMerge = runnableRows.length > 0 ? runnableRows : rows;
   const [first] = rowsToMerge;
   if (!first) return [];
-  const id = `${first.at}.0`;
+  const id = `${first.commandIndex}.0`;
   return [
     {
       ...first,
       id,
-      isChecked: isCheckedByCommandId.get(id) ?? !first.caution,
+      isChecked: isCheckedByCommandId.get(id) ?? !first.reasonToSkip,
       nodes: rowsToMerge.flatMap(({ nodes }) => nodes),
     },
   ];
@@ -264,17 +278,18 @@ function mergeRows(
 /** A REPLICAOF that is pasted for each replica in turn goes to the selected node, unless that is the master. */
 function rememberedNamesWithConsoleNode(
   { commands: [first] }: ParsedPaste,
-  { topology, consoleNode, remembered }: PasteContext,
+  { topology, consoleNode, rememberedNodeNames: remembered }: PasteContext,
 ): NodeNameByAlias {
   const master = authoritativeMaster(topology) ?? dataNodes(topology)[0];
-  const canBeReplica = consoleNode.intended !== 'sentinel' && consoleNode.id !== master?.id;
+  const canBeReplica = consoleNode.intendedRole !== 'sentinel' && consoleNode.id !== master?.id;
   return first?.isForAnyReplica && first.server && canBeReplica
     ? { ...remembered, [first.server]: consoleNode.name }
     : remembered;
 }
 
 const explainNotRunning = (node: NodeSnapshot): Text | undefined =>
-  containerHealth(node) && text('{0} is not running: start it, or choose another node', node.name);
+  healthIfContainerNotRunning(node) &&
+  text('{0} is not running: start it, or choose another node', node.name);
 
 function remarkForCommand(command: PastedCommand): Text | undefined {
   // It stays selected: the commands after it would hand over a slot whose keys have not moved.
@@ -292,12 +307,12 @@ function nodesToRunOn(
   const node = server ? nodeOf(server) : consoleNode;
   const sentinels = sentinelNodes(topology);
   if (!matchesCommandName(args, 'SENTINEL') || sentinels.length === 0) return [node];
-  const namesServer = server !== undefined && (sourceForm !== 'bare' || node?.intended === 'sentinel');
+  const namesServer = server !== undefined && (sourceForm !== 'bare' || node?.intendedRole === 'sentinel');
   // Every sentinel has the lines of sentinel.conf.
   const isSetting =
     configLineToSentinelSet(args) ||
     configLineToSentinelConfigSet(args) ||
     (!namesServer && matchesCommandName(args, 'SENTINEL MONITOR', 'SENTINEL SET'));
   if (isForAllSentinels || (sourceForm === 'bare' && isSetting)) return sentinels;
-  return [namesServer || node?.intended === 'sentinel' ? node : sentinels[0]];
+  return [namesServer || node?.intendedRole === 'sentinel' ? node : sentinels[0]];
 }

@@ -44,7 +44,7 @@ export class PlannedRoles {
 
   /** Undefined for a sentinel, and for a node that does not answer. */
   roleOf(node: NodeSnapshot): TutorialRole | undefined {
-    if (node.answer.kind !== 'data') return undefined;
+    if (node.pollResult.kind !== 'data') return undefined;
     return this.#masterByReplica.has(node) ? 'replica' : 'master';
   }
 
@@ -79,7 +79,7 @@ export class PlannedRoles {
    * @param startedNodeName the name of the node that the text has just started
    */
   nodesByRole(
-    { role, server }: PastedCommand,
+    { unnamedServerRole: role, server }: PastedCommand,
     commands: readonly PastedCommand[],
     startedNodeName: string | undefined,
   ): readonly NodeSnapshot[] {
@@ -138,7 +138,7 @@ export class PlannedRoles {
       return text('the text expects a replica, but {0} may accept this write', node.name);
     // Tutorials also write to a replica on purpose, to show that it fails.
     const isDeliberate =
-      sourceForm !== 'bare' || command.role !== undefined || command.section?.showsCliStart;
+      sourceForm !== 'bare' || command.unnamedServerRole !== undefined || command.section?.showsCliStart;
     return this.rejectsWrite(command, node) && !expectsError && (roleInReply === 'master' || !isDeliberate)
       ? text('{0} is still a replica here', node.name)
       : undefined;

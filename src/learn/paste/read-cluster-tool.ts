@@ -20,7 +20,7 @@ export function parsePastedClusterTool(
     isRedisTrib(program) ? ['--cluster', ...values.map((word) => word.replace(/^--/, '--cluster-'))] : values,
   );
   if (!call || !isSupportedClusterAction(call)) return 'mode';
-  const { action, addresses, operands, options } = call;
+  const { subcommand: action, addresses, operands, options } = call;
   const variables = new Set(args.flatMap(({ value, kind }) => (kind === 'variable' ? value : [])));
   const isVariable = (word: string): boolean => variables.has(word);
   if ([...operands, ...options.flat()].some(isVariable)) return 'variable';

@@ -23,7 +23,7 @@ import {
   hasSentencePunctuation,
   isUnfinishedSentence,
   looksLikeCommand,
-  rateProseLikelihood,
+  looksLikeProse,
 } from './looks-like-command';
 import { readHereDocumentLine, readRedisPromptLine, readUnpromptedLine } from './read-redis-lines';
 import { readShellLine, recordServerStart, trackShellLoop } from './read-shell-lines';
@@ -32,26 +32,25 @@ import { isServerStartLine, parseServerStartLine } from './server-start';
 import { splitCommandAndComment } from './split-comment';
 
 export function readPastedLine(state: PasteReaderState, line: string): LineSkipReason {
-  const { authorLocation, file, tutorial } = state;
+  const { authorLocation, configFileTracker: file, commandCollector: tutorial } = state;
   if (state.isOutsideCodeBlock !== undefined && CODE_FENCE_PATTERN.test(line))
     state.isOutsideCodeBlock = !state.isOutsideCodeBlock;
   if (FENCE_OR_RULE_PATTERN.test(line)) {
     tutorial.noteBlankLine();
     state.unfinishedProse = undefined;
     if (line === '') return undefined;
-    state.block = undefined;
+    state.openShellBlock = undefined;
     file.notePossibleFileEnd();
     return undefined;
   }
   tutorial.scanForKnownOutput(line);
   const leftOutReason = dispatchLine(state, withoutQuoteMark(state, line));
   // A line of prose may begin like a command, a directive, a program or a reply.
-  const proseLikelihood =
-    leftOutReason === 'comment' ? 'no' : rateProseLikelihood(normalizeFullWidthSyntax(line));
+  const proseLikelihood = leftOutReason === 'comment' ? 'no' : looksLikeProse(normalizeFullWidthSyntax(line));
   const isProse =
     leftOutReason === 'text' || proseLikelihood === 'yes' || (proseLikelihood === 'maybe' && !leftOutReason);
   state.unfinishedProse = isProse && isUnfinishedSentence(line) ? line : undefined;
-  if (leftOutReason === 'config') authorLocation.readOtherProgram();
+  if (leftOutReason === 'config') authorLocation.noteOtherShellCommand();
   if (leftOutReason === 'text' || leftOutReason === 'comment' || leftOutReason === 'reply')
     tutorial.addLifecycleSteps(lifecycleStepsInProse(line));
   if ((leftOutReason === 'text' || leftOutReason === 'comment') && !PROSE_LIKE_OUTPUT_PATTERN.test(line)) {
@@ -67,7 +66,7 @@ export function readPastedLine(state: PasteReaderState, line: string): LineSkipR
 }
 
 /** `>` is a prompt before a command, and marks a quotation before another prompt or a line of a file. */
-function withoutQuoteMark({ file }: PasteReaderState, line: string): string {
+function withoutQuoteMark({ configFileTracker: file }: PasteReaderState, line: string): string {
   const rest = line.replace(/^>\s*/, '');
   const isInFile =
     CONFIG_DIRECTIVE_PATTERN.test(rest) || (file.state === 'shown' && COMMAND_DIRECTIVE_PATTERN.test(rest));
@@ -78,11 +77,11 @@ function withoutQuoteMark({ file }: PasteReaderState, line: string): string {
 function isSentenceAboutCli(programLine: string, continuesSentence: boolean): boolean {
   const rest = /^(?:redis|valkey)-cli ([a-z].*)/.exec(programLine)?.[1];
   if (!rest) return hasSentencePunctuation(programLine);
-  return continuesSentence || PROSE_PATTERN.test(rest) || rateProseLikelihood(rest) !== 'no';
+  return continuesSentence || PROSE_PATTERN.test(rest) || looksLikeProse(rest) !== 'no';
 }
 
 function dispatchLine(state: PasteReaderState, line: string): LineSkipReason {
-  const { authorLocation, file, tutorial, commandList } = state;
+  const { authorLocation, configFileTracker: file, commandCollector: tutorial, commandList } = state;
   const withoutListMarker = line.replace(LIST_MARKER, '').replace(/^`([^`]+)`$/, '$1');
   // The names in a list continue the sentence above it.
   const continuesSentence =
@@ -90,9 +89,9 @@ function dispatchLine(state: PasteReaderState, line: string): LineSkipReason {
   const shellPrompt = SHELL_PROMPT_PATTERN.exec(withoutListMarker);
   const redisPrompt = REDIS_PROMPT_PATTERN.exec(withoutListMarker);
   // A new prompt shows that a loop has ended, even if its `done` was not pasted.
-  if (shellPrompt || redisPrompt?.[2]) state.block = undefined;
-  if (state.block?.kind === 'hereDocument')
-    return readHereDocumentLine(state, line.replace(/^> /, ''), state.block);
+  if (shellPrompt || redisPrompt?.[2]) state.openShellBlock = undefined;
+  if (state.openShellBlock?.kind === 'hereDocument')
+    return readHereDocumentLine(state, line.replace(/^> /, ''), state.openShellBlock);
   const lineAfterPrompt = withoutListMarker.slice(shellPrompt?.[0].length ?? 0);
   if (trackShellLoop(state, lineAfterPrompt)) return /-cli/.test(line) ? 'variable' : 'shell';
   if (
@@ -163,7 +162,7 @@ const OPENS_PROMPT_PATTERN = /(?: exec .*-cli|-cli(?:\.exe)?(?= ))(?: -[hpnua] ?
 
 /** Reads the code that stands inside a sentence. */
 function readInlineCodeInSentence(state: PasteReaderState, sentence: string): LineSkipReason {
-  const { authorLocation, tutorial } = state;
+  const { authorLocation, commandCollector: tutorial } = state;
   const { commands } = tutorial;
   const commandCountBefore = commands.length;
   const inlineCodeSpans = (sentence.match(/`[^`]*`/g) ?? []).map((code) => code.slice(1, -1));

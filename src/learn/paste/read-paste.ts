@@ -47,8 +47,8 @@ export function parsePastedText(text: string, commandList: readonly ServerComman
     commandList,
     variables: findShellVariables(text),
     authorLocation: new AuthorLocationTracker(hasSeveralMachines(textLines)),
-    file: new ConfigFileTracker(),
-    tutorial: new TutorialCommandCollector(),
+    configFileTracker: new ConfigFileTracker(),
+    commandCollector: new TutorialCommandCollector(),
   };
   const skippedLines = lines.flatMap((item) => {
     const isLine = typeof item === 'string';
@@ -63,9 +63,9 @@ function finishPaste(
   {
     authorLocation,
     commandList,
-    tutorial: { commands: rawCommands, aliasGroups, lifecycleSteps: rawInterruptions },
+    commandCollector: { commands: rawCommands, aliasGroups, lifecycleSteps: rawInterruptions },
   }: PasteReaderState,
-  skippedLines: readonly Omit<SkippedPasteLine, 'matters'>[],
+  skippedLines: readonly Omit<SkippedPasteLine, 'affectsTopology'>[],
 ): ParsedPaste {
   if (rawInterruptions.length > PASTE_LIMITS.servers) return TOO_LARGE_PASTE;
   const shortAliases = authorLocation.portOnlyAliasByMachineAlias();
@@ -88,12 +88,12 @@ function finishPaste(
   const lifecycleSteps = mergeLifecycleSteps(
     rawInterruptions.map((one) => ({
       ...one,
-      before: commandsWithGaps.slice(0, one.before).filter(Boolean).length,
+      nextCommandIndex: commandsWithGaps.slice(0, one.nextCommandIndex).filter(Boolean).length,
     })),
     commands,
   );
   const prose = skippedLines.flatMap(({ line, why }) => (why === 'text' || why === 'comment' ? line : []));
-  const firstInterruptionIndex = lifecycleSteps[0]?.before ?? commands.length;
+  const firstInterruptionIndex = lifecycleSteps[0]?.nextCommandIndex ?? commands.length;
   const sharedAliases = findAliasesOfSeveralServers(commands, firstInterruptionIndex);
   return {
     commands: assignServersToUnnamedCommands(
@@ -128,7 +128,7 @@ function setupCommandKeysIn(line: string): string[] {
 
 /** Marks the lines that connect servers in a way that none of the commands does. */
 function flagSkippedSetupLines(
-  skippedLines: readonly Omit<SkippedPasteLine, 'matters'>[],
+  skippedLines: readonly Omit<SkippedPasteLine, 'affectsTopology'>[],
   commands: readonly PastedCommand[],
 ): SkippedPasteLine[] {
   const setupCommandKeys = new Set(
@@ -140,13 +140,14 @@ function flagSkippedSetupLines(
     setupCommandKeys.has(setupKey) ||
     setupCommandKeys.has(setupKey.replace(/^(?:meet|addslots|replicate) /, 'create '));
   return skippedLines.map(({ line, why }) => {
-    if (why === 'comment' || why === 'reply' || sentences.has(line)) return { line, why, matters: false };
+    if (why === 'comment' || why === 'reply' || sentences.has(line))
+      return { line, why, affectsTopology: false };
     // Prose and forms with placeholders mostly explain a command that the text also has.
     const mayExplain = why === 'text' || !/[$%`]/.test(line);
     return {
       line,
       why,
-      matters: setupCommandKeysIn(line).some((setupKey) => !mayExplain || !isCovered(setupKey)),
+      affectsTopology: setupCommandKeysIn(line).some((setupKey) => !mayExplain || !isCovered(setupKey)),
     };
   });
 }

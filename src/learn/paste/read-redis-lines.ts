@@ -4,7 +4,7 @@ import { normalizeFullWidthSyntax } from '../console/full-width';
 import { matchesCommandName } from '../console/typed-command';
 import type { CommandLocation } from './author-tracker';
 import { COMMAND_DIRECTIVE_PATTERN, COMMENT_PATTERN } from './line-patterns';
-import { looksLikeCommand, rateProseLikelihood } from './looks-like-command';
+import { looksLikeCommand, looksLikeProse } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';
 import type { HereDocument, LineSkipReason, PasteReaderState } from './reader-state';
 import { splitCommandAndComment, TRAILING_PARENTHETICAL_PATTERN } from './split-comment';
@@ -16,9 +16,9 @@ export function readHereDocumentLine(
   line: string,
   { delimiter, expandsVariables, callsCli }: HereDocument,
 ): LineSkipReason {
-  const { authorLocation, file } = state;
+  const { authorLocation, configFileTracker: file } = state;
   if (line === delimiter) {
-    state.block = undefined;
+    state.openShellBlock = undefined;
     if (callsCli) authorLocation.closeRedisPrompt();
     return 'shell';
   }
@@ -40,7 +40,7 @@ export function readUnpromptedLine(
   line: string,
   isInProse = false,
 ): LineSkipReason {
-  const { authorLocation, file, tutorial, variables } = readerState;
+  const { authorLocation, configFileTracker: file, commandCollector: tutorial, variables } = readerState;
   const { state, origin } = file;
   const server = authorLocation.configFileOwner;
   const isInFile =
@@ -67,8 +67,8 @@ export function readUnpromptedLine(
   const command = tutorial.commands.at(-1);
   if (leftOutReason || !command) return leftOutReason;
   if (matchesCommandName(command.args, 'SENTINEL')) {
-    origin.owner ??= server;
-    command.file = origin;
+    origin.hostAlias ??= server;
+    command.configFile = origin;
   } else file.assignReplicaOf(command);
   return undefined;
 }
@@ -79,7 +79,7 @@ export function readRedisPromptLine(
   rest: string,
   prompt: RegExpExecArray,
 ): LineSkipReason {
-  const { authorLocation, file, commandList } = state;
+  const { authorLocation, configFileTracker: file, commandList } = state;
   const [, host, port, databaseAfterAddress, name, databaseAfterName] = prompt;
   if (port) file.close();
   if (rest === '') return 'session';
@@ -106,7 +106,7 @@ export function readRedisPromptLine(
 }
 
 const uncertaintyFromWording = (line: string): PastedCommand['uncertainty'] =>
-  rateProseLikelihood(normalizeFullWidthSyntax(line).replace(TRAILING_PARENTHETICAL_PATTERN, '')) === 'no'
+  looksLikeProse(normalizeFullWidthSyntax(line).replace(TRAILING_PARENTHETICAL_PATTERN, '')) === 'no'
     ? undefined
     : 'prose';
 
@@ -117,7 +117,7 @@ function readRedisCommand(
   location: CommandLocation,
   uncertainty?: PastedCommand['uncertainty'],
 ): LineSkipReason {
-  const { authorLocation, commandList, tutorial } = state;
+  const { authorLocation, commandList, commandCollector: tutorial } = state;
   const { line, args, comment } = splitCommandAndComment(normalizeFullWidthSyntax(commandText), commandList);
   if (args.length === 0) return line === '' ? 'comment' : 'quote';
   if (matchesCommandName(args, 'EXIT', 'QUIT', 'CLEAR', '^C')) {
@@ -126,7 +126,7 @@ function readRedisCommand(
   }
   const [, host, port = ''] = args;
   if (matchesCommandName(args, 'CONNECT') && /^\d+$/.test(port)) {
-    authorLocation.connect(host, Number(port));
+    authorLocation.noteConnectCommand(host, Number(port));
     return 'session';
   }
   const server = location.server ?? (matchesCommandName(args, 'INFO SENTINEL') ? 'sentinel' : undefined);

@@ -48,7 +48,7 @@ export function readShellLine(
 ): LineSkipReason {
   const { machine, dialect = guessShellDialect(line), hasPrompt = false } = lineContext;
   const mayBeComment = lineContext.uncertainty === 'comment';
-  const { authorLocation, file, tutorial } = state;
+  const { authorLocation, configFileTracker: file, commandCollector: tutorial } = state;
   tutorial.noteShellProgram(inspectedContainerIn(line, dialect));
   if (machine) authorLocation.readShellPrompt(machine);
   const lifecycleSteps = mayBeComment
@@ -66,12 +66,12 @@ export function readShellLine(
   const asciiLine = normalizeFullWidthSyntax(line);
   const callsCli = /(?:redis|valkey)-(?:cli|trib)/i.test(asciiLine);
   file.close();
-  if (!callsCli && !/ exec /.test(asciiLine)) authorLocation.readOtherProgram();
+  if (!callsCli && !/ exec /.test(asciiLine)) authorLocation.noteOtherShellCommand();
   if (!callsCli) file.noteFileName(asciiLine, shellHost);
   if (file.state !== 'closed') file.state = isServerStartLine(asciiLine) ? 'mentioned' : 'shown';
   const hereDocumentMatch = /(?<!<)<<-? *["']?(\w+)/.exec(asciiLine);
   if (hereDocumentMatch)
-    state.block = {
+    state.openShellBlock = {
       kind: 'hereDocument',
       delimiter: hereDocumentMatch[1],
       expandsVariables: !/["']/.test(hereDocumentMatch[0]),
@@ -130,11 +130,12 @@ function inspectedContainerIn(line: string, shell: PastedShellDialect): PastedSe
 /** A loop's lines are for a shell, although some, such as `echo`, are also commands of Redis. */
 export function trackShellLoop(state: PasteReaderState, line: string): boolean {
   const depth =
-    (state.block?.kind === 'loop' ? state.block.depth : 0) + Number(SHELL_LOOP_START_PATTERN.test(line));
+    (state.openShellBlock?.kind === 'loop' ? state.openShellBlock.depth : 0) +
+    Number(SHELL_LOOP_START_PATTERN.test(line));
   if (depth === 0) return false;
   const remainingDepth = depth - Number(/(?:^|[;>] *)done\b/.test(line));
-  state.block = remainingDepth === 0 ? undefined : { kind: 'loop', depth: remainingDepth };
-  state.tutorial.noteShellProgram();
+  state.openShellBlock = remainingDepth === 0 ? undefined : { kind: 'loop', depth: remainingDepth };
+  state.commandCollector.noteShellProgram();
   return true;
 }
 
@@ -142,9 +143,9 @@ export function readPastedComposeService(
   state: PasteReaderState,
   service: PastedComposeService,
 ): LineSkipReason {
-  const { commands } = state.tutorial;
+  const { commands } = state.commandCollector;
   const commandCountBefore = commands.length;
-  state.file.close();
+  state.configFileTracker.close();
   recordServerStart(state, parseComposeServiceStart(service), undefined);
   const clusterToolLine = /(?:redis|valkey)-cli (?:(?!-cli ).)*--cluster .*?(?= [a-z_]+: |$)/.exec(
     composeServiceToOneLine(service),
@@ -173,14 +174,14 @@ function recordSetupCommandsInShellLine(
   return recordServerStart(
     state,
     { aliasGroup: undefined, setupCommands: findTopologySetupCommands(textWrittenToFile) },
-    state.file.server,
+    state.configFileTracker.server,
     uncertainty,
   );
 }
 
 /** @returns whether it connects the server */
 export function recordServerStart(
-  { tutorial, file, variables }: PasteReaderState,
+  { commandCollector: tutorial, configFileTracker: file, variables }: PasteReaderState,
   { aliasGroup, setupCommands }: TutorialServerStart,
   fallbackServer: PastedServerAlias | undefined,
   uncertainty?: PastedCommand['uncertainty'],
@@ -195,7 +196,7 @@ export function recordServerStart(
       comment: '',
       server: aliasGroup?.primaryAlias ?? fallbackServer,
       uncertainty,
-      file: aliasGroup ? { service: aliasGroup.primaryAlias } : file.origin,
+      configFile: aliasGroup ? { inlineConfigServer: aliasGroup.primaryAlias } : file.origin,
     });
   }
   return setupCommands.length > 0;
@@ -209,7 +210,7 @@ function readCliCallInShellCommand(
   { words: rawWords, hasRedirectedInput, hasRedirectedOutput }: PastedShellCommand,
   attributes: ShellLineAttributes,
 ): LineSkipReason {
-  const { authorLocation, tutorial, block, variables } = state;
+  const { authorLocation, commandCollector: tutorial, openShellBlock: block, variables } = state;
   const resolvedWords = rawWords.map((word): PastedShellWord => {
     const value = word.kind === 'variable' && resolveAddressWord(word.value, variables);
     return value ? { value, kind: 'plain' } : word;
@@ -243,7 +244,7 @@ function readCliCallInShellCommand(
     port: explicitPort,
     database,
     command,
-    mode,
+    specialModeOption: mode,
   } = parseRedisCliCall(isDockerRun ? words.slice(cliIndex + 1) : args);
   if (mode) return 'mode';
   const port = Number(explicitPort ?? DEFAULT_REDIS_PORT);
@@ -277,7 +278,7 @@ function readCliCallInShellCommand(
 }
 
 function addClusterToolCall(
-  { tutorial }: PasteReaderState,
+  { commandCollector: tutorial }: PasteReaderState,
   [program, ...args]: readonly PastedShellWord[],
   attributes: ShellLineAttributes,
 ): LineSkipReason {

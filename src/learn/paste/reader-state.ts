@@ -21,8 +21,8 @@ export interface PasteReaderState {
   readonly commandList: readonly ServerCommandInfo[];
   readonly variables: PastedShellVariables;
   readonly authorLocation: AuthorLocationTracker;
-  readonly file: ConfigFileTracker;
-  readonly tutorial: TutorialCommandCollector;
+  readonly configFileTracker: ConfigFileTracker;
+  readonly commandCollector: TutorialCommandCollector;
   /** Whether `#` before a program is a prompt, and no comment. */
   readonly hasRootPrompts: boolean;
   /** Undefined if the text has no code blocks. */
@@ -30,5 +30,5 @@ export interface PasteReaderState {
   /** The line above, if it is prose that goes on. */
   unfinishedProse?: string | undefined;
   /** The loop or here-document that the next line is a part of. */
-  block?: { readonly kind: 'loop'; readonly depth: number } | HereDocument | undefined;
+  openShellBlock?: { readonly kind: 'loop'; readonly depth: number } | HereDocument | undefined;
 }

@@ -49,9 +49,9 @@ export function findServerArgument(
 
 interface RewrittenCommand {
   readonly args: readonly string[];
-  readonly replaced: string[];
-  readonly obstacle?: Text | undefined;
-  readonly target?: NodeSnapshot;
+  readonly replacedWords: string[];
+  readonly whyCannotRun?: Text | undefined;
+  readonly argumentNode?: NodeSnapshot;
   /** Where `redis-cli --cluster` runs. */
   readonly clusterToolNode?: NodeSnapshot | undefined;
 }
@@ -85,8 +85,8 @@ export function rewriteClusterToolCallForTopology(
   const clusterToolNode = nodeOf(serverAliasForAddressText(call.addresses[0] ?? ''));
   return {
     args,
-    replaced: replacedArgs.map(formatServerAlias),
-    obstacle: blockingReasons[0],
+    replacedWords: replacedArgs.map(formatServerAlias),
+    whyCannotRun: blockingReasons[0],
     clusterToolNode,
   };
 }
@@ -99,7 +99,7 @@ export function rewriteCommandForTopology(
   paste: MatchedPaste,
   mapMasterName: MasterNameMapper,
 ): RewrittenCommand {
-  const { nodeOf, list } = paste;
+  const { nodeOf, commandList: list } = paste;
   const originalArgs =
     configLineToSentinelSet(command.args) ?? configLineToSentinelConfigSet(command.args) ?? command.args;
   const [, subcommand = '', name] = originalArgs;
@@ -116,10 +116,10 @@ export function rewriteCommandForTopology(
   const replaceArgs = (index: number, length: number, replacement: readonly string[]) => {
     const original = args.slice(index, index + length);
     return original.join(' ') === replacement.join(' ')
-      ? { args, replaced: replacedNames }
+      ? { args, replacedWords: replacedNames }
       : {
           args: args.toSpliced(index, length, ...replacement),
-          replaced: [...replacedNames, ...original.map(formatServerAlias)],
+          replacedWords: [...replacedNames, ...original.map(formatServerAlias)],
         };
   };
   const ranges = parseSlotRangeCommand(args);
@@ -131,21 +131,21 @@ export function rewriteCommandForTopology(
     const rangeArgs = supportsRangeCommand
       ? [...ranges.name.split(' '), ...ranges.pairs.flat()]
       : [...args.slice(0, 2), ...slots];
-    return { args: rangeArgs, replaced: args.slice(1) };
+    return { args: rangeArgs, replacedWords: args.slice(1) };
   }
   const serverArgument = findServerArgument(args);
-  if (!serverArgument) return { args, replaced: replacedNames };
+  if (!serverArgument) return { args, replacedWords: replacedNames };
   const argumentNode = nodeOf(serverArgument.alias);
   if (!argumentNode)
-    return { args, replaced: replacedNames, obstacle: chooseNodeMessage(serverArgument.alias) };
+    return { args, replacedWords: replacedNames, whyCannotRun: chooseNodeMessage(serverArgument.alias) };
   const localValue =
     serverArgument.length === 1 ? clusterNodeIdOf(argumentNode) : formatHostPortArgs(argumentNode);
   return localValue
     ? {
         ...replaceArgs(serverArgument.at, serverArgument.length, localValue.split(' ')),
-        target: argumentNode,
+        argumentNode,
       }
-    : { args, replaced: replacedNames, obstacle: text('{0} is not responding', argumentNode.name) };
+    : { args, replacedWords: replacedNames, whyCannotRun: text('{0} is not responding', argumentNode.name) };
 }
 
 /**

@@ -14,7 +14,7 @@ const isSentinelSetting = ({ sourceForm, args }: PastedCommand): boolean =>
   sourceForm === 'config' && matchesCommandName(args, 'SENTINEL');
 
 /** A machine may have a data server too, which is known by the machine's name. */
-function aliasByOwner({ owner, port }: ConfigFileOrigin): PastedServerAlias | undefined {
+function aliasByOwner({ hostAlias: owner, port }: ConfigFileOrigin): PastedServerAlias | undefined {
   if (owner === undefined || /sentinel|^:/i.test(owner)) return owner;
   return `${splitServerAlias(owner).name}:${port ?? DEFAULT_SENTINEL_PORT}`;
 }
@@ -37,16 +37,17 @@ export function assignSentinelConfigLines(commands: readonly PastedCommand[]): (
     (one) => isSentinelSetting(one) && /^sentinel monitor .* \d+$/i.test(one.line),
   );
   const files = (monitorLines.length > 0 ? monitorLines : commands.filter(isSentinelSetting)).map(
-    ({ file = {} }) => file,
+    ({ configFile: file = {} }) => file,
   );
-  const aliasByService = ({ service }: ConfigFileOrigin): PastedServerAlias | undefined => service;
+  const aliasByService = ({ inlineConfigServer: service }: ConfigFileOrigin): PastedServerAlias | undefined =>
+    service;
   const distinguishingAlias = [aliasByService, aliasByPort, aliasByOwner, aliasByPath].find(
     (aliasOf) => new Set(files.flatMap((file) => aliasOf(file) ?? [])).size > 1,
   );
   const seenLines = new Set<string>();
   return commands.map((command) => {
     if (!isSentinelSetting(command)) return command;
-    const { file = {} } = command;
+    const { configFile: file = {} } = command;
     const server = distinguishingAlias?.(file);
     if (server) return { ...command, server };
     // Tutorials print the same file once for each sentinel.

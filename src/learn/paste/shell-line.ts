@@ -214,7 +214,7 @@ export interface PastedCliCall {
   /** Empty if it opens a prompt. */
   readonly command: readonly PastedShellWord[];
   /** An option with which redis-cli does something other than send the command once, such as `--scan`. */
-  readonly mode: string | undefined;
+  readonly specialModeOption: string | undefined;
 }
 
 const CLI_OPTIONS_WITH_VALUE = /^(?:-[hpnuatdD]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
@@ -240,6 +240,6 @@ export function parseRedisCliCall(words: readonly PastedShellWord[]): PastedCliC
     port: options.get('-p') ?? port,
     database: options.get('-n') ?? database ?? '0',
     command: words.slice(index),
-    mode: specialModeOption,
+    specialModeOption,
   };
 }

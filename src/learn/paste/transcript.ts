@@ -35,7 +35,7 @@ type ExpectedOutput =
   /** The output of `docker inspect`, until the container's address was seen. */
   | { readonly kind: 'address'; readonly container: PastedServerAlias }
   /** The output of the `reshard` at that position among the commands. */
-  | { readonly kind: 'questions'; call: ClusterToolCall; readonly at: number };
+  | { readonly kind: 'questions'; call: ClusterToolCall; readonly commandIndex: number };
 
 /** A sentinel names its master within so many lines of a reply. */
 const MAX_INSPECTED_REPLY_LINES = 12;
@@ -57,8 +57,8 @@ export class TutorialCommandCollector {
     const index = this.commands.push(command) - 1;
     if (command.uncertainty === 'reply') return;
     this.#expectedOutput =
-      call?.action === 'reshard'
-        ? { kind: 'questions', call, at: index }
+      call?.subcommand === 'reshard'
+        ? { kind: 'questions', call, commandIndex: index }
         : { kind: 'reply', command, lines: [], isDirectlyBelowCommand: true };
   }
 
@@ -67,8 +67,8 @@ export class TutorialCommandCollector {
     this.#expectedOutput = container ? { kind: 'address', container } : undefined;
   }
 
-  addLifecycleSteps(steps: readonly Omit<ServerLifecycleStep, 'before'>[]): void {
-    for (const one of steps) this.lifecycleSteps.push({ ...one, before: this.commands.length });
+  addLifecycleSteps(steps: readonly Omit<ServerLifecycleStep, 'nextCommandIndex'>[]): void {
+    for (const one of steps) this.lifecycleSteps.push({ ...one, nextCommandIndex: this.commands.length });
   }
 
   noteBlankLine(): void {
@@ -86,9 +86,9 @@ export class TutorialCommandCollector {
     const output = this.#expectedOutput;
     if (output?.kind === 'questions') {
       output.call = withReshardAnswer(output.call, line);
-      const command = this.commands[output.at];
+      const command = this.commands[output.commandIndex];
       const args = toClusterToolArgs(output.call);
-      if (command) this.commands[output.at] = { ...command, args, line: joinCommandLine(args) };
+      if (command) this.commands[output.commandIndex] = { ...command, args, line: joinCommandLine(args) };
     }
     const lastCommand = this.commands.at(-1);
     if (lastCommand && CLUSTER_TOOL_ERROR_PATTERN.test(line) && parseClusterToolLine(lastCommand.args))

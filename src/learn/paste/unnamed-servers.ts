@@ -71,7 +71,7 @@ export function assignServersToUnnamedCommands(
       sectionCommands.some(replicaOfMasterAlias) && headingRole !== 'master' && at < roleChangeIndex;
     let serverAssignment: Partial<PastedCommand> = {
       server: placeholderAliasForUnnamedServer(introLine ?? args[0] ?? '', at + 1),
-      role: roleOfSection(sectionCommands, at < firstReplicaOfIndex, at >= roleChangeIndex),
+      unnamedServerRole: roleOfSection(sectionCommands, at < firstReplicaOfIndex, at >= roleChangeIndex),
     };
     if (becomesReplica && !server && sectionCommands.length === 1 && commands.length > 1)
       serverAssignment = { sourceForm: 'config' };
@@ -210,9 +210,9 @@ function flagSyntaxExamples(
 /** A port that several machines of a cluster have does not name a server. */
 function resolveSharedPorts(commands: readonly PastedCommand[]): PastedCommand[] {
   const calls = commands.flatMap(({ args }) => parseClusterToolLine(args) ?? []);
-  const createAliases = (calls.findLast(({ action }) => action === 'create')?.addresses ?? []).map(
-    serverAliasForAddressText,
-  );
+  const createAliases = (
+    calls.findLast(({ subcommand: action }) => action === 'create')?.addresses ?? []
+  ).map(serverAliasForAddressText);
   return commands.map((command, i) => {
     const { server = '', line } = command;
     const { name, port } = splitServerAlias(server);

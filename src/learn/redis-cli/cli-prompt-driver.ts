@@ -47,7 +47,7 @@ export class CliPromptDriver {
   }
 
   /** Types a line at the next empty prompt, and leaves Enter to the user. */
-  suggest(line: string): void {
+  prefillLine(line: string): void {
     this.#queuedInput.push({ keys: line.replace(/\p{Cc}/gu, ' ') });
     this.#typeNextQueuedInput();
   }
@@ -59,7 +59,7 @@ export class CliPromptDriver {
     else this.#type(keys);
   }
 
-  onProgramOutput(output: string): void {
+  onCliOutput(output: string): void {
     this.showToUser(
       output
         .split(/(?<=\n)/)

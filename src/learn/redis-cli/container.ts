@@ -80,7 +80,13 @@ export async function acquireCliContainer(
   runsInNodeContainer: boolean,
   signal: AbortSignal,
 ): Promise<RedisCliContainer> {
-  const { id, image, volumeName, cutOffFrom, publishedOn = ANNOUNCED_LOOPBACK } = requireContainer(node);
+  const {
+    id,
+    image,
+    volumeName,
+    disconnectedFromNetwork: cutOffFrom,
+    publishedHostIp: publishedOn = ANNOUNCED_LOOPBACK,
+  } = requireContainer(node);
   const isPublished = cutOffFrom === undefined && [ANNOUNCED_LOOPBACK, '0.0.0.0', ''].includes(publishedOn);
   if (runsInNodeContainer || !isPublished || volumeName === undefined) return { id, release: async () => {} };
   const volume = { name: volumeName, target: DATA_DIR, readOnly: false };

@@ -28,7 +28,7 @@ export async function runKeepingTopologyOnWrite<T>(
   operation: OperationContext,
   run: (input: Readable | undefined) => Promise<T>,
 ): Promise<T> {
-  if (!topology.temporary) return run(input);
+  if (!topology.temporaryState) return run(input);
   const makePermanent = (): Promise<void> => makeTopologyPermanent(app, topology, operation);
   const commandList = await readCommandList(app, node);
   const readsFromInput = readsCommandsFromInput(args);

@@ -53,8 +53,8 @@ export class RedisCliTerminalSession {
   }
 
   /** Types a line at the next empty prompt, and leaves Enter to the user. */
-  suggest(line: string): void {
-    this.#promptDriver.suggest(line);
+  prefillLine(line: string): void {
+    this.#promptDriver.prefillLine(line);
   }
 
   handleInput(data: string): void {
@@ -132,7 +132,7 @@ export class RedisCliTerminalSession {
   /** Shows the program's output, except for its request for the password, which is answered here. */
   #onOutput(data: string): void {
     if (!this.options.cliLogin?.login || this.#isPasswordSent) {
-      this.#promptDriver.onProgramOutput(data);
+      this.#promptDriver.onCliOutput(data);
     } else {
       this.#outputBeforePassword += data;
       this.#sendPasswordIfAsked();
@@ -145,7 +145,7 @@ export class RedisCliTerminalSession {
     if (!login || after === undefined || !this.#terminal || this.#isPasswordSent) return;
     this.#isPasswordSent = true;
     this.#terminal.write(`${login.password}\n`);
-    this.#promptDriver.onProgramOutput(before + after);
+    this.#promptDriver.onCliOutput(before + after);
   }
 
   async #applySize(terminal: ContainerTerminal): Promise<void> {

@@ -5,7 +5,7 @@ import type { ReportNodeInfo } from '../goals/layout';
 /** The step that a command counts for, and with which outcome. The commands after it decide that. */
 export interface CommandStepAttribution {
   /** The index of the step whose state it brought about, or was meant to. */
-  readonly step: number;
+  readonly stepIndex: number;
   /**
    * `stands`: the step builds on it despite its warning. `discarded`: a write that a master's data replaced.
    * `undone`: it was taken back before it counted. `undoes`: it only took back such commands.
@@ -28,7 +28,7 @@ export const isReadOnlyRefusal = ({ reply }: ConsoleEntry): boolean =>
 const stepWhenTyped = ({ step = 0 }: ConsoleEntry): number => step;
 
 /** The steps of a wiring exercise, and its nodes. */
-interface WiringExercise {
+interface SetupExercise {
   readonly stepIds: readonly BuiltInExerciseStepId[];
   readonly nodes: readonly ReportNodeInfo[];
 }
@@ -36,7 +36,7 @@ interface WiringExercise {
 /** Commands that are missing from the result belong where they were typed. */
 export function attributeCommandsToSteps(
   entries: readonly ConsoleEntry[],
-  exercise: WiringExercise,
+  exercise: SetupExercise,
 ): AttributionByEntry {
   const { stepIds, nodes } = exercise;
   const stepCommands = entries.filter(
@@ -62,7 +62,7 @@ export function attributeCommandsToSteps(
       affectedNodeNameOf(earlier, nodes) === entry.node;
     if (stepCommands.slice(i + 1).some(becomesReplica) || stepCommands.some(stoppedThisNode))
       attributions.set(entry, {
-        step: attributions.get(entry)?.step ?? stepWhenTyped(entry),
+        stepIndex: attributions.get(entry)?.stepIndex ?? stepWhenTyped(entry),
         outcome: 'discarded',
       });
   }
@@ -70,7 +70,7 @@ export function attributeCommandsToSteps(
     const promotes = (later: ConsoleEntry): boolean =>
       later.node === entry.node && isPromotion(later) && stepCommands.includes(later);
     if (isReadOnlyRefusal(entry) && entries.slice(i + 1).some(promotes))
-      attributions.set(entry, { step: stepWhenTyped(entry), outcome: 'refused' });
+      attributions.set(entry, { stepIndex: stepWhenTyped(entry), outcome: 'refused' });
   }
   return attributions;
 }
@@ -96,7 +96,7 @@ const affectedNodeNameOf = (
 /** Replays who follows whom. A link takes effect once its source is a master, which may be many commands later. */
 function attributeReplicaOfCommands(
   entries: readonly ConsoleEntry[],
-  { stepIds, nodes }: WiringExercise,
+  { stepIds, nodes }: SetupExercise,
 ): AttributionByEntry {
   const attributions: AttributionByEntry = new Map();
   const lastReplicaOfStep = stepIds.findIndex((id) => id === 'secondReplica' || id === 'replicas');
@@ -110,7 +110,7 @@ function attributeReplicaOfCommands(
   let step = 0;
   const attributeToCurrentStep = (entry: ConsoleEntry): unknown =>
     attributions.set(entry, {
-      step: attributions.get(entry)?.step ?? step,
+      stepIndex: attributions.get(entry)?.stepIndex ?? step,
       outcome: hasEntrySucceeded(entry) ? undefined : 'stands',
     });
   for (const [i, entry] of commands.entries()) {
@@ -129,7 +129,7 @@ function attributeReplicaOfCommands(
         earlierReplicaOfs.every(
           (replicaOfEntry) => !attributions.has(replicaOfEntry) && !hasEntrySucceeded(replicaOfEntry),
         );
-      attributions.set(entry, { step, outcome: isUndoing ? 'undoes' : undefined });
+      attributions.set(entry, { stepIndex: step, outcome: isUndoing ? 'undoes' : undefined });
     }
     for (const replicaOfEntry of latestByNode.values()) {
       const masterName = argumentNodeNameOf(replicaOfEntry, nodes);
@@ -162,7 +162,7 @@ interface RequiredNodeState {
   /** Whether a later line takes the place of an earlier one, or takes back just that. Both are in lower case. */
   readonly replaces?: (later: string, earlier: string) => boolean;
   /** While an earlier step is open, its commands are not about this one. */
-  readonly since?: BuiltInExerciseStepId;
+  readonly appliesFromStep?: BuiltInExerciseStepId;
 }
 
 const lineMatches =
@@ -198,9 +198,9 @@ const REQUIRED_NODE_STATES: readonly RequiredNodeState[] = [
     id: 'failover',
     isSetBy: lineMatches(STOP_PATTERN),
     undoPattern: /^docker (start|unpause) /,
-    since: 'timeouts',
+    appliesFromStep: 'timeouts',
   },
-  { id: 'writeAgain', ...HAS_KEYS_STATE, since: 'rejoin' },
+  { id: 'writeAgain', ...HAS_KEYS_STATE, appliesFromStep: 'rejoin' },
   { id: 'meet', isSetBy: lineMatches(/^cluster +meet /i) },
   {
     id: 'pair',
@@ -226,10 +226,10 @@ const normalizedLine = ({ line }: ConsoleEntry): string => line.toLowerCase().re
  */
 function attributeStateCommands(
   entries: readonly ConsoleEntry[],
-  { stepIds, nodes }: WiringExercise,
+  { stepIds, nodes }: SetupExercise,
 ): AttributionByEntry {
   const states = REQUIRED_NODE_STATES.filter(({ id }) => stepIds.includes(id));
-  const appliesTo = ({ since }: RequiredNodeState, entry: ConsoleEntry): boolean =>
+  const appliesTo = ({ appliesFromStep: since }: RequiredNodeState, entry: ConsoleEntry): boolean =>
     !since || stepWhenTyped(entry) >= stepIds.indexOf(since);
   const nodeAndMasterNameOf = (entry: ConsoleEntry): string =>
     `${affectedNodeNameOf(entry, nodes)} ${/^sentinel +\w+ +(\S+)/i.exec(entry.line)?.[1]}`;
@@ -243,10 +243,10 @@ function attributeStateCommands(
       if (!states.some((one) => one.undoPattern?.test(entry.line) && appliesTo(one, entry))) continue;
       const [firstStep, ...otherSteps] = undoneSteps.get(entry) ?? [];
       if (firstStep !== undefined && !otherSteps.includes(undefined))
-        attributions.set(entry, { step: firstStep, outcome: 'undoes' });
+        attributions.set(entry, { stepIndex: firstStep, outcome: 'undoes' });
       else {
         minStep = stepWhenTyped(entry);
-        attributions.set(entry, { step: minStep });
+        attributions.set(entry, { stepIndex: minStep });
       }
       continue;
     }
@@ -269,7 +269,10 @@ function attributeStateCommands(
     const isIneffectiveMeet =
       state.id === 'meet' && [undefined, entry.node].includes(argumentNodeNameOf(entry, nodes));
     const keptOutcome = hasEntrySucceeded(entry) || isIneffectiveMeet ? undefined : 'stands';
-    attributions.set(entry, { step, outcome: isSlotRelease ? 'undoes' : isUndone ? 'undone' : keptOutcome });
+    attributions.set(entry, {
+      stepIndex: step,
+      outcome: isSlotRelease ? 'undoes' : isUndone ? 'undone' : keptOutcome,
+    });
   }
   return attributions;
 }

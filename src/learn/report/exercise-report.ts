@@ -16,7 +16,7 @@ import {
   type RecordedReply,
 } from '../../core/stored/exercise-progress';
 import type { ConsoleEntry } from '../console/entry';
-import type { ExerciseAttemptWithTranscript } from '../exercises/exercise-work';
+import type { ExerciseAttemptWithTranscript } from '../exercises/exercise-attempt';
 import { exercisePlanOf, planTextWithNodeNames, recordedRepliesOfStep } from '../exercises/plan-of';
 import { builtInStepsOf } from '../goals/exercise-steps';
 import {
@@ -31,7 +31,7 @@ import {
   groupCommandsByStep,
   isSameConsoleCommand,
   type ReferToAppendix,
-  wiringStepReportParts,
+  setupStepReportParts,
 } from './exercise-steps';
 import { THEORY_BY_SHAPE } from './exercise-theory';
 import { verificationParts } from './exercise-verification';
@@ -48,11 +48,11 @@ export function buildExerciseReport(
   studentName = '',
 ): ExerciseReport {
   const appendix = new Appendix();
-  const chapters = attempts.map((work, i): ReportSection => {
-    const buildChapterParts = isWiringExercise(work) ? wiringExerciseParts : fileDefinedExerciseParts;
+  const chapters = attempts.map((attempt, i): ReportSection => {
+    const buildChapterParts = isWiringExercise(attempt) ? wiringExerciseParts : fileDefinedExerciseParts;
     return {
-      title: text('Exercise {0}: {1}', i + 1, titleOf(work)),
-      parts: buildChapterParts(work, i + 1, (entry) => appendix.referTo(entry, work.entries)),
+      title: text('Exercise {0}: {1}', i + 1, titleOf(attempt)),
+      parts: buildChapterParts(attempt, i + 1, (entry) => appendix.referTo(entry, attempt.entries)),
     };
   });
   return {
@@ -128,8 +128,8 @@ function helpParts({ help }: ExerciseGradingData, stepNumber: number): ReportPar
 }
 
 /** How far an exercise has got, with whose help, and whether its result works. */
-function describeExercise(work: ExerciseAttemptWithTranscript): Text {
-  const { done, steps, answers, help, attempts } = gradingDataOf(work);
+function describeExercise(attempt: ExerciseAttemptWithTranscript): Text {
+  const { done, steps, answers, help, attempts } = gradingDataOf(attempt);
   const helpedSteps = help.flatMap((one) => (one.help === 'doItForMe' ? [one.step] : []));
   const gradedAnswers = answers.filter(({ isRight }) => isRight !== undefined);
   const sentences = [
@@ -148,15 +148,15 @@ function describeExercise(work: ExerciseAttemptWithTranscript): Text {
         gradedAnswers.length,
       ),
     help.length > helpedSteps.length && helpSentence(help),
-    exercisePlanOf(work.progress).kind === 'repair' &&
+    exercisePlanOf(attempt.progress).kind === 'repair' &&
       !help.some((one) => one.help === 'findings') &&
       text('The findings were not asked for.'),
     attempts > 1 && text('Attempts: {0}. Answers and help are those of the one shown.', attempts),
-    isWiringExercise(work) && findingsSentence(work),
+    isWiringExercise(attempt) && findingsSentence(attempt),
   ].flatMap((sentence) => sentence || []);
-  const title = titleOf(work);
+  const title = titleOf(attempt);
   const body = joinTexts(sentences, ' ') ?? '';
-  return isWiringExercise(work) ? text('{0} exercise. {1}', title, body) : text('{0}: {1}', title, body);
+  return isWiringExercise(attempt) ? text('{0} exercise. {1}', title, body) : text('{0}: {1}', title, body);
 }
 
 function findingsSentence({ findings, layout }: ExerciseAttemptWithTranscript): Text {
@@ -173,31 +173,31 @@ function findingsSentence({ findings, layout }: ExerciseAttemptWithTranscript): 
 const headingPart = (title: Text): ReportPart => ({ kind: 'heading', title });
 
 function fileDefinedExerciseParts(
-  work: ExerciseAttemptWithTranscript,
+  attempt: ExerciseAttemptWithTranscript,
   chapter: number,
   referToAppendix: ReferToAppendix,
 ): ReportPart[] {
-  const { title, summary: aim = title } = exercisePlanOf(work.progress);
+  const { title, summary: aim = title } = exercisePlanOf(attempt.progress);
   return [
     headingPart(text('{0}.1 Aim', chapter)),
-    noteReportPart(planTextWithNodeNames(work.progress, aim)),
+    noteReportPart(planTextWithNodeNames(attempt.progress, aim)),
     headingPart(text('{0}.2 Environment', chapter)),
-    ...environmentParts(work),
+    ...environmentParts(attempt),
     headingPart(text('{0}.3 Steps', chapter)),
-    ...fileDefinedStepParts(work, referToAppendix),
+    ...fileDefinedStepParts(attempt, referToAppendix),
   ];
 }
 
 function wiringExerciseParts(
-  work: ExerciseAttemptWithTranscript,
+  attempt: ExerciseAttemptWithTranscript,
   chapter: number,
   referToAppendix: ReferToAppendix,
 ): ReportPart[] {
-  const { progress, layout, entries, findings = [] } = work;
+  const { progress, layout, entries, findings = [] } = attempt;
   const { shape, done } = progress;
   const stepIds = builtInStepsOf(progress);
-  const data = gradingDataOf(work);
-  const { aim, benefits, how, limits, outcome, question } = THEORY_BY_SHAPE[shape];
+  const data = gradingDataOf(attempt);
+  const { aim, benefits, mechanism: how, limits, outcome, question } = THEORY_BY_SHAPE[shape];
   // A cluster's outcome says nothing about keys, which are its last step.
   const isTopologyBuilt = stepIds.slice(done).every((step) => step === 'spread');
   const openFindings = findings.map(({ what, why }) => noteReportPart(text('{0}. {1}', what, why)));
@@ -216,10 +216,10 @@ function wiringExerciseParts(
     { kind: 'list', items: how },
     noteReportPart(limits),
     headingPart(text('{0}.2 Environment', chapter)),
-    ...environmentParts(work),
+    ...environmentParts(attempt),
     headingPart(text('{0}.3 Steps', chapter)),
     ...groupCommandsByStep(entries, stepIds, allRecordedNodeInfos(layout, entries)).flatMap((step, i) => [
-      ...wiringStepReportParts(step, stepTitle(i), i < done, referToAppendix),
+      ...setupStepReportParts(step, stepTitle(i), i < done, referToAppendix),
       ...helpParts(data, i + 1),
     ]),
     headingPart(text('{0}.4 Verification', chapter)),
@@ -236,9 +236,9 @@ function wiringExerciseParts(
   ];
 }
 
-function environmentParts(work: ExerciseAttemptWithTranscript): ReportPart[] {
-  const { engine, image, network, subnet, dockerRun } = work;
-  const layout = finalNodeInfosOf(work.layout, work.entries);
+function environmentParts(attempt: ExerciseAttemptWithTranscript): ReportPart[] {
+  const { engine, image, network, subnet, dockerRun } = attempt;
+  const layout = finalNodeInfosOf(attempt.layout, attempt.entries);
   const version = layout.nodes.find((node) => node.version)?.version;
   const dockerRunIntro = text(
     'Topology Lab created the network and the containers, as these commands would. --network and --ip give a container its address, and -p publishes its port on the host.',
@@ -256,7 +256,7 @@ function environmentParts(work: ExerciseAttemptWithTranscript): ReportPart[] {
       rows: [[engine, image, version, network, subnet].map((fact) => fact ?? '–')],
     },
     // Roles and slots can be the cause.
-    ...(isUnfinishedRepair(work.progress) ? [] : [containerTable(layout)]),
+    ...(isUnfinishedRepair(attempt.progress) ? [] : [containerTable(layout)]),
     ...(dockerRun.length > 0
       ? [noteReportPart(dockerRunIntro), { kind: 'commands', lines: dockerRun } as const]
       : []),
@@ -302,11 +302,11 @@ function isUnfinishedRepair(progress: ExerciseProgress): boolean {
 
 /** The steps of an exercise whose checks are in its file. Nothing is given away about the steps that lie ahead. */
 function fileDefinedStepParts(
-  work: ExerciseAttemptWithTranscript,
+  attempt: ExerciseAttemptWithTranscript,
   referToAppendix: ReferToAppendix,
 ): ReportPart[] {
-  const { progress, entries } = work;
-  const data = gradingDataOf(work);
+  const { progress, entries } = attempt;
+  const data = gradingDataOf(attempt);
   const mustHideCause = isUnfinishedRepair(progress);
   const notDoneNote = noteReportPart(text('This step is not done.'));
   return exercisePlanOf(progress).steps.flatMap((step, i): ReportPart[] => {

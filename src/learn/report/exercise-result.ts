@@ -5,7 +5,7 @@ import { isReportNodeInfoList, type ReportNodeInfo } from '../goals/layout';
 
 interface FinalNodeInfos {
   readonly nodes: readonly ReportNodeInfo[];
-  readonly at?: number;
+  readonly lastCheckAt?: number;
 }
 
 /** The current nodes. If none responds, the nodes as of the last check, whose time is then given. */
@@ -17,7 +17,7 @@ export function finalNodeInfosOf(
     ? undefined
     : entries.findLast(({ layout }) => isReportNodeInfoList(layout));
   return isReportNodeInfoList(lastCheckEntry?.layout)
-    ? { nodes: lastCheckEntry.layout, at: lastCheckEntry.at }
+    ? { nodes: lastCheckEntry.layout, lastCheckAt: lastCheckEntry.at }
     : { nodes: currentNodes };
 }
 
@@ -49,7 +49,7 @@ export const containerTable = ({ nodes }: FinalNodeInfos): ReportPart => ({
 });
 
 /** What a learner has built, as a diagram. */
-export function resultDiagramParts({ nodes, at }: FinalNodeInfos): ReportPart[] {
+export function resultDiagramParts({ nodes, lastCheckAt: at }: FinalNodeInfos): ReportPart[] {
   const sentinels = nodes.filter(({ role }) => role === 'sentinel');
   return [
     ...(at

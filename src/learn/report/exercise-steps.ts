@@ -16,26 +16,26 @@ interface StepDescription {
   /** Why the step is there. */
   readonly purpose: Text;
   /** The exact condition that ticks the step. */
-  readonly condition: Text;
+  readonly doneCondition: Text;
   /** The commands that do it. */
-  readonly commands: RegExp;
+  readonly commandPattern: RegExp;
 }
 
 const REPLICA_OF_STEP = {
-  condition: text('All replicas are connected to the same master.'),
-  commands: /^(replica|slave)of /i,
+  doneCondition: text('All replicas are connected to the same master.'),
+  commandPattern: /^(replica|slave)of /i,
 } satisfies Partial<StepDescription>;
 
 const WRITE_KEY_STEP = {
-  condition: text('The master’s keys have reached both replicas.'),
-  commands: /^set /i,
+  doneCondition: text('The master’s keys have reached both replicas.'),
+  commandPattern: /^set /i,
 };
 
 const STEP_DESCRIPTIONS: Readonly<Record<BuiltInExerciseStepId, StepDescription>> = {
   firstReplica: {
     purpose: text('A replica copies its master’s data. What it has copied survives the loss of the master.'),
-    condition: text('One replica is connected to its master.'),
-    commands: /^(replica|slave)of /i,
+    doneCondition: text('One replica is connected to its master.'),
+    commandPattern: /^(replica|slave)of /i,
   },
   secondReplica: {
     ...REPLICA_OF_STEP,
@@ -53,24 +53,26 @@ const STEP_DESCRIPTIONS: Readonly<Record<BuiltInExerciseStepId, StepDescription>
     purpose: text(
       'Sentinels monitor the master. The master counts as down when enough sentinels (the quorum) agree that it is.',
     ),
-    condition: text('Every sentinel monitors the master, knows all other nodes, and can reach its quorum.'),
-    commands: /^sentinel +monitor /i,
+    doneCondition: text(
+      'Every sentinel monitors the master, knows all other nodes, and can reach its quorum.',
+    ),
+    commandPattern: /^sentinel +monitor /i,
   },
   timeouts: {
     purpose: text(
       'A shorter timeout than the default of 30 seconds shortens the outage when the master fails.',
     ),
-    condition: text('No sentinel waits longer than 10 seconds before it considers the master down.'),
-    commands: /^sentinel +set .*(down-after|failover-timeout|parallel-syncs)/i,
+    doneCondition: text('No sentinel waits longer than 10 seconds before it considers the master down.'),
+    commandPattern: /^sentinel +set .*(down-after|failover-timeout|parallel-syncs)/i,
   },
   failover: {
     purpose: text('When the master fails, the sentinels elect a leader, which promotes a replica.'),
-    condition: text('The sentinels have failed over, and agree on the new master.'),
-    commands: /^(shutdown|docker (stop|kill|pause) )/i,
+    doneCondition: text('The sentinels have failed over, and agree on the new master.'),
+    commandPattern: /^(shutdown|docker (stop|kill|pause) )/i,
   },
   rejoin: {
-    condition: text('The old master replicates the new one.'),
-    commands: /^docker (start|unpause) /,
+    doneCondition: text('The old master replicates the new one.'),
+    commandPattern: /^docker (start|unpause) /,
     purpose: text('When the old master returns, the sentinels make it a replica of the new one.'),
   },
   writeAgain: {
@@ -81,24 +83,24 @@ const STEP_DESCRIPTIONS: Readonly<Record<BuiltInExerciseStepId, StepDescription>
     purpose: text(
       'Each node starts as a cluster of its own. Once introduced, nodes learn about each other by gossip.',
     ),
-    condition: text('Every node knows all others.'),
-    commands: /^cluster +meet /i,
+    doneCondition: text('Every node knows all others.'),
+    commandPattern: /^cluster +meet /i,
   },
   pair: {
     purpose: text('If a master fails, the remaining masters elect its replica to serve its slots.'),
-    condition: text('Every master has a connected replica.'),
-    commands: /^cluster +replicate /i,
+    doneCondition: text('Every master has a connected replica.'),
+    commandPattern: /^cluster +replicate /i,
   },
   slots: {
     purpose: text(
       'Every key belongs to one of 16384 slots. The cluster serves keys only when every slot has a master.',
     ),
-    condition: text('Every node reports that all slots are assigned and the cluster is up.'),
-    commands: /^cluster +addslots|--cluster +(fix|check)/i,
+    doneCondition: text('Every node reports that all slots are assigned and the cluster is up.'),
+    commandPattern: /^cluster +addslots|--cluster +(fix|check)/i,
   },
   spread: {
-    condition: text('Each master and its replicas have keys.'),
-    commands: /^set /i,
+    doneCondition: text('Each master and its replicas have keys.'),
+    commandPattern: /^set /i,
     purpose: text('A key is stored on the master of its slot; any other node redirects the client there.'),
   },
 };
@@ -181,7 +183,7 @@ export function groupCommandsByStep(
     // After the last tick, a learner may still try out the result. Whatever else is done closes the steps.
     if (step > typedAtStep && !hasEntrySucceeded(entry) && !isReadOnlyRefusal(entry)) continue;
     if (step > typedAtStep && !isReadOrTestWrite && by !== 'lab') break;
-    const attributedStep = by === 'lab' ? undefined : attributions.get(entry)?.step;
+    const attributedStep = by === 'lab' ? undefined : attributions.get(entry)?.stepIndex;
     if (attributedStep !== undefined) {
       steps[attributedStep]?.commands.push(entry);
       // What follows a command that is far ahead of its step is still about the open one.
@@ -190,7 +192,7 @@ export function groupCommandsByStep(
     }
     const candidates = hasEntrySucceeded(entry) ? [typedAtStep, recentStep, recentStep + 1] : [typedAtStep];
     const matchingStep = candidates.find(
-      (i) => stepIds[i] && STEP_DESCRIPTIONS[stepIds[i]].commands.test(line),
+      (i) => stepIds[i] && STEP_DESCRIPTIONS[stepIds[i]].commandPattern.test(line),
     );
     previousStep =
       by === 'lab' ? typedAtStep : (matchingStep ?? (isReadOrTestWrite ? recentStep : typedAtStep));
@@ -224,14 +226,14 @@ const OUTCOME_REMARKS: Readonly<
 /** Says where a reply is that is too long for its step. */
 export type ReferToAppendix = (entry: ConsoleEntry) => Text;
 
-export function wiringStepReportParts(
+export function setupStepReportParts(
   step: StepCommands,
   title: Text,
   isDone: boolean,
   referToAppendix: ReferToAppendix,
 ): ReportPart[] {
   const { id, commands, attributions, checkEntryByNode } = step;
-  const { purpose, condition } = STEP_DESCRIPTIONS[id];
+  const { purpose, doneCondition: condition } = STEP_DESCRIPTIONS[id];
   const solution = successfulCommandsOf(step, isDone);
   const linesOf = (entry: ConsoleEntry): ReportCell[] => {
     const outcome = attributions.get(entry)?.outcome;

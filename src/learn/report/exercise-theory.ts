@@ -4,7 +4,7 @@ import { type Text, text } from '../../core/model/text';
 interface ShapeTheory {
   readonly aim: Text;
   readonly benefits: readonly Text[];
-  readonly how: readonly Text[];
+  readonly mechanism: readonly Text[];
   readonly limits: Text;
   /** The result that holds once the nodes are set up. */
   readonly outcome: Text;
@@ -25,7 +25,7 @@ export const THEORY_BY_SHAPE: Readonly<Record<TopologyShape, ShapeTheory>> = {
       ),
       text('High availability: both Sentinel and Cluster build on replication.'),
     ],
-    how: [
+    mechanism: [
       text(
         'Connecting: after REPLICAOF (formerly SLAVEOF), the replica saves the master’s address, connects, sends PING, and logs in if it has to.',
       ),
@@ -52,7 +52,7 @@ export const THEORY_BY_SHAPE: Readonly<Record<TopologyShape, ShapeTheory>> = {
       ),
       text('Discovery: clients ask a sentinel for the current master, so they need no fixed address.'),
     ],
-    how: [
+    mechanism: [
       text(
         'Monitoring: each sentinel sends PING once a second. It finds replicas through INFO, and other sentinels through Pub/Sub.',
       ),
@@ -87,7 +87,7 @@ export const THEORY_BY_SHAPE: Readonly<Record<TopologyShape, ShapeTheory>> = {
       ),
       text('Availability: a cluster fails over by itself, without sentinels.'),
     ],
-    how: [
+    mechanism: [
       text(
         'Meeting: after CLUSTER MEET, nodes gossip over the cluster bus, by default on their port plus 10000.',
       ),

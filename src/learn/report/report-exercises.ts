@@ -6,7 +6,7 @@ import {
   type ExerciseAttemptWithTranscript,
   type ListedExerciseAttempt,
   readAttemptWithTranscript,
-} from '../exercises/exercise-work';
+} from '../exercises/exercise-attempt';
 import { buildExerciseReport, type ExerciseReport } from './exercise-report';
 
 export { listExerciseAttempts } from '../exercises/results';
@@ -20,7 +20,7 @@ export async function createExerciseReport(
 ): Promise<ExerciseReport> {
   const attempts: ExerciseAttemptWithTranscript[] = [];
   for (const exercise of exercises) {
-    operation.step(text('Reading the transcript of {0}', exercise.topology.name));
+    operation.reportStep(text('Reading the transcript of {0}', exercise.topology.name));
     attempts.push(await readAttemptWithTranscript(app, exercise, operation.signal));
     throwIfCancelled(operation.signal);
   }

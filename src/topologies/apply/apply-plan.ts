@@ -1,6 +1,6 @@
 import type { ClientLocation } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { joinTexts, type Text, text, withEditorWording } from '../../core/model/text';
@@ -17,7 +17,7 @@ export interface SpecDifference {
   /** The same as `from` if the change was begun, but not finished. */
   readonly to: string;
   /** False if only a new topology can have the wanted value. */
-  readonly inPlace: boolean;
+  readonly canChangeInPlace: boolean;
 }
 
 export const isPortDifference = ({ field }: SpecDifference): boolean =>
@@ -46,7 +46,7 @@ export class CannotChangeInPlaceFailure extends Failure {
   }
 }
 
-interface RemoveStep {
+interface RemoveNodesStep {
   readonly kind: 'remove';
   readonly nodes: readonly NodeSnapshot[];
 }
@@ -61,12 +61,12 @@ export type ResizeStep =
       readonly masters: number;
       readonly drainedMasters: readonly NodeSnapshot[];
     }
-  | RemoveStep;
+  | RemoveNodesStep;
 
 export type ApplyStep =
   | { readonly kind: 'discardAdditions'; readonly nodes: readonly JoiningNode[] }
   | { readonly kind: 'finishMigration' }
-  | RemoveStep
+  | RemoveNodesStep
   | { readonly kind: 'restart'; readonly change: RollingRestartChange }
   | { readonly kind: 'configure' | 'configureSentinels'; readonly values: SettingValues }
   | { readonly kind: 'announce'; readonly clients: ClientLocation }
@@ -77,7 +77,7 @@ export type ApplyStep =
 export interface ApplyPlan {
   readonly topology: TopologySnapshot;
   readonly goal: ApplyGoal;
-  readonly settings: readonly WantedSetting[];
+  readonly wantedSettings: readonly WantedSetting[];
   readonly differences: readonly SpecDifference[];
   readonly steps: readonly ApplyStep[];
   /** The losses that the user has to accept. */
@@ -101,15 +101,15 @@ export const planChangesAnything = ({ differences, steps, topology }: ApplyPlan)
 /** The result of a change, after it was read back from the servers. */
 export interface ApplySpecResult {
   /** False if everything was as wanted already. */
-  readonly changed: boolean;
+  readonly hasChanged: boolean;
   readonly differences: readonly SpecDifference[];
   /** One sentence. */
   readonly summary: Text;
   readonly remarks: readonly Text[];
   /** The impact on connected programs. */
-  readonly programs: readonly ProgramImpact[];
+  readonly programImpacts: readonly ClientProgramImpact[];
   /** The name of the backup that was taken before a version change. */
-  readonly backup?: string | undefined;
+  readonly backupName?: string | undefined;
 }
 
 /** The titles of fields, as in the wizard, and with the unit that a field's name ends in. */

@@ -5,7 +5,7 @@ import { warnOnError } from '../../core/model/failure';
 import type { UnfinishedChange } from '../../core/model/observed/unfinished-change';
 import type { Spec } from '../../core/model/spec';
 import { LABEL } from '../../core/stored/labels';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import type { ApplyPlan } from './apply-plan';
 
 /** Keeps on the engine how far a change has got, so that another process can finish it. Methods throw Failure. */
@@ -13,12 +13,12 @@ export class ApplyProgressRecorder {
   #unfinishedChange: UnfinishedChange;
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     private readonly plan: ApplyPlan,
   ) {
     const earlierChange = plan.topology.unfinishedChange;
     const directives = plan.steps.flatMap((step) => {
-      if (step.kind === 'restart') return step.change.config?.remove ?? [];
+      if (step.kind === 'restart') return step.change.config?.directivesToRemove ?? [];
       return step.kind === 'configure' ? [...step.values.keys()] : [];
     });
     const fields = [...new Set(plan.differences.map(({ field }) => field))];
@@ -45,7 +45,7 @@ export class ApplyProgressRecorder {
   async removeOrphanedVolumes(): Promise<void> {
     const { leaving } = this.#unfinishedChange;
     if (leaving.length === 0) return;
-    const engine = await this.work.monitor.connect();
+    const engine = await this.scope.monitor.connect();
     const usedVolumes = (await listTopologyContainers(engine)).map(({ facts }) => facts.volumeName);
     for (const { name, labels } of await listTopologyVolumes(engine)) {
       if (
@@ -54,7 +54,7 @@ export class ApplyProgressRecorder {
         usedVolumes.includes(name)
       )
         continue;
-      await this.work.operation.assertLockHeld?.();
+      await this.scope.operation.assertLockHeld?.();
       await removeVolume(engine, name);
     }
   }
@@ -67,12 +67,12 @@ export class ApplyProgressRecorder {
   /** Keeps a repair from going on with a change that has failed or was canceled. Never rejects. */
   markAbandoned(): Promise<void> {
     return this.recordProgress({ request: undefined }).catch(
-      warnOnError(this.work.monitor.log, 'recording the end of a change'),
+      warnOnError(this.scope.monitor.log, 'recording the end of a change'),
     );
   }
 
   recordFinished(): Promise<void> {
-    const { wanted } = this.plan.goal;
+    const { wantedSpec: wanted } = this.plan.goal;
     // The first sentinels of a topology get the ports that are free.
     const sentinelPortFields = (spec: Spec): object =>
       spec.shape === 'sentinel' ? { firstSentinelPort: spec.firstSentinelPort } : {};
@@ -80,13 +80,13 @@ export class ApplyProgressRecorder {
   }
 
   async #write(update: (spec: Spec) => Spec, unfinished: UnfinishedChange | undefined): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const { plan } = this;
-    const topology = await monitor.query(plan.topology.id, { retry: true });
-    const spec = update(topology.spec ?? plan.goal.current);
+    const topology = await monitor.queryNodesOrThrow(plan.topology.id, { retry: true });
+    const spec = update(topology.spec ?? plan.goal.currentSpec);
     const nodes = topology.nodes.map(({ name }) => name);
     await operation.assertLockHeld?.();
     await writeAppliedSpecRecord(await monitor.connect(), topology, { spec, nodes, unfinished });
-    await monitor.relist();
+    await monitor.relistTopologies();
   }
 }

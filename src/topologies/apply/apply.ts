@@ -1,10 +1,10 @@
 import type { Application } from '../../core/application';
-import { takeWorkLease } from '../../core/locks/work-lease';
+import { takeOperationLease } from '../../core/locks/operation-lease';
 import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { ALL_SLOTS, nodeRemovalEffects, nodeRestartEffects } from '../../core/model/health/effects';
 import { serverVersionOf } from '../../core/model/images/server-version';
-import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { nodeIdsOf } from '../../core/model/rules/rule';
 import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
@@ -49,7 +49,7 @@ interface CheckedChange {
   readonly request: ApplyRequest;
   readonly plan: ApplyPlan;
   /** Undefined if no node restarts. */
-  readonly restartCheck: RestartTestResult | undefined;
+  readonly restartTestResult: RestartTestResult | undefined;
   readonly unappliedRemarks: readonly Text[];
 }
 
@@ -65,7 +65,7 @@ async function describeUnappliedParts(
   // A topology file says `redis:8` every time it is applied. That is no request for the newest image with this tag.
   const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
   const movedTagNotice = asksForImage
-    ? await movedImageTagRemarks(monitor, plan.topology, plan.goal.wanted.image)
+    ? await movedImageTagRemarks(monitor, plan.topology, plan.goal.wantedSpec.image)
     : [];
   return [
     ...unappliedSettingRemarks(plan),
@@ -86,7 +86,7 @@ async function describeUnappliedParts(
 /** Changes a topology as planned, all under one lock. @throws LossNotAcceptedFailure, Failure, Cancelled */
 async function applyChange(
   app: Application,
-  { request, plan: agreedPlan, restartCheck, unappliedRemarks }: CheckedChange,
+  { request, plan: agreedPlan, restartTestResult: restartCheck, unappliedRemarks }: CheckedChange,
   operation: OperationContext,
 ): Promise<ApplySpecResult> {
   const { monitor, migrations } = app;
@@ -96,12 +96,12 @@ async function applyChange(
   await makeTopologyPermanent(app, topology, operation);
   if (!planChangesAnything(agreedPlan))
     return {
-      changed: false,
+      hasChanged: false,
       differences,
       summary:
         unappliedRemarks.length > 0 ? unmetMessage : text('{0} is already as requested', topology.name),
       remarks: unappliedRemarks,
-      programs: [],
+      programImpacts: [],
     };
   const doing = text('Changing {0}', topology.name);
   const differenceList = joinTexts(differences.map(describeDifference), '; ');
@@ -113,7 +113,7 @@ async function applyChange(
   const summary = isOverriddenByServers ? unmetMessage : successMessage;
   const entry = {
     nodes: nodeIdsOf(topology.nodes),
-    stepActions: ['making', 'start', 'end', 'removal'] as const,
+    actionsShownAsSteps: ['making', 'start', 'end', 'removal'] as const,
     describeOutcome: ({ remarks }: ApplySpecResult) => {
       const joinedRemarks = joinTexts(remarks, ' ');
       return {
@@ -123,41 +123,60 @@ async function applyChange(
     },
   };
   const effects = effectsOfApply(agreedPlan);
-  return runOperation(app, topology, { progressTitle: doing, effects, entry }, operation, async (context) => {
-    const plan = await prepareApply({ monitor, operation: context }, topology.id, request, agreedPlan);
-    if (!matchesAgreedPlan(plan, agreedPlan))
-      throw new Failure(text('{0} has changed since the plan was made', topology.name), {
-        next: text('Nothing was changed.'),
-        remedies: ['retry'],
-      });
-    let programs: readonly ProgramImpact[] = [];
-    const onPrograms = (impacts: readonly ProgramImpact[]): void => {
-      programs = impacts;
-      context.onProgramImpacts?.(impacts);
-    };
-    const workLease = await takeWorkLease(await monitor.connect(), topology.id, monitor.log);
-    // A seed is a path on this machine, and is loaded only once.
-    const repeatableRequest = { ...request, fields: { ...request.fields, seed: undefined } };
-    const resumeInfo = { creator: workLease.creator, request: repeatableRequest };
-    const options = { monitor, migrations, restartCheck, resumeInfo, blockBudgetMs: app.maxBlockingCallMs() };
-    const slotsMove = differences.some(({ field }) => field === 'masters');
-    const apply = () => runApply(options, plan, context);
-    const result = await app.features
-      .observePrograms(app, plan.topology, doing, { ...context, onProgramImpacts: onPrograms }, apply, {
-        slotsMove,
-      })
-      .finally(() => workLease.release());
-    await waitForPublishedPortsOrNotify(app, topology.id, context);
-    const changed = !isOverriddenByServers || plan.steps.length > 0;
-    return {
-      ...result,
-      changed,
-      differences,
-      summary,
-      programs,
-      remarks: [...unappliedRemarks, ...result.remarks],
-    };
-  });
+  return runOperation(
+    app,
+    topology,
+    { progressTitle: doing, intendedEffects: effects, activityEntry: entry },
+    operation,
+    async (context) => {
+      const plan = await prepareApply({ monitor, operation: context }, topology.id, request, agreedPlan);
+      if (!matchesAgreedPlan(plan, agreedPlan))
+        throw new Failure(text('{0} has changed since the plan was made', topology.name), {
+          next: text('Nothing was changed.'),
+          remedies: ['retry'],
+        });
+      let programs: readonly ClientProgramImpact[] = [];
+      const onPrograms = (impacts: readonly ClientProgramImpact[]): void => {
+        programs = impacts;
+        context.onProgramImpacts?.(impacts);
+      };
+      const operationLease = await takeOperationLease(await monitor.connect(), topology.id, monitor.log);
+      // A seed is a path on this machine, and is loaded only once.
+      const repeatableRequest = { ...request, fields: { ...request.fields, seed: undefined } };
+      const resumeInfo = { creator: operationLease.creator, request: repeatableRequest };
+      const options = {
+        monitor,
+        migrations,
+        restartTestResult: restartCheck,
+        resumeInfo,
+        blockBudgetMs: app.maxBlockingCallMs(),
+      };
+      const slotsMove = differences.some(({ field }) => field === 'masters');
+      const apply = () => runApply(options, plan, context);
+      const result = await app.featureHooks
+        .observeClientPrograms(
+          app,
+          plan.topology,
+          doing,
+          { ...context, onProgramImpacts: onPrograms },
+          apply,
+          {
+            slotsMove,
+          },
+        )
+        .finally(() => operationLease.release());
+      await waitForPublishedPortsOrNotify(app, topology.id, context);
+      const changed = !isOverriddenByServers || plan.steps.length > 0;
+      return {
+        ...result,
+        hasChanged: changed,
+        differences,
+        summary,
+        programImpacts: programs,
+        remarks: [...unappliedRemarks, ...result.remarks],
+      };
+    },
+  );
 }
 
 /** Whether a plan has the same goal as the one that the user saw, and restarts and removes no more. */
@@ -166,7 +185,7 @@ function matchesAgreedPlan(plan: ApplyPlan, agreedPlan: ApplyPlan): boolean {
   // After an interruption, the servers may still be settling, which shows up in other fields.
   const isResumed = agreedPlan.topology.unfinishedChange !== undefined;
   return (
-    deepEqual(plan.goal.wanted, agreedPlan.goal.wanted) &&
+    deepEqual(plan.goal.wantedSpec, agreedPlan.goal.wantedSpec) &&
     (isResumed || plan.differences.every(({ field }) => fields.includes(field))) &&
     (applyStepKindsOf(agreedPlan).has('restart') || !applyStepKindsOf(plan).has('restart')) &&
     nodesRemovedBy(plan).length <= nodesRemovedBy(agreedPlan).length
@@ -175,10 +194,10 @@ function matchesAgreedPlan(plan: ApplyPlan, agreedPlan: ApplyPlan): boolean {
 
 export interface ApplyProposal extends Proposal<ApplySpecResult> {
   readonly differences: readonly SpecDifference[];
-  readonly brief: readonly Text[];
+  readonly disruptionSummary: readonly Text[];
   readonly wantedSpec: Spec;
   /** False if there is nothing to confirm. */
-  readonly changes: boolean;
+  readonly hasChanges: boolean;
   /** The losses that `run` refuses without `acceptLoss`. These are also the first remarks. */
   readonly losses: readonly Text[];
   readonly lossAvoidanceAdvice: Text | undefined;
@@ -213,7 +232,7 @@ export async function proposeApply(
       ? text('{0} cannot be changed as requested', topology.name)
       : text('{0} is already as requested', topology.name);
   const leadingRemarks = [...plan.losses, ...differences.map(describeDifference), ...unappliedRemarks];
-  const checkRemarks = restartCheck?.notes ?? [];
+  const checkRemarks = restartCheck?.consequences ?? [];
   const downgradeRemarks =
     restartCheck?.canDowngrade === false
       ? [text('To downgrade, restore the backup from before the change into a new topology.')]
@@ -227,14 +246,20 @@ export async function proposeApply(
       ...downgradeRemarks,
       ...applyPlanRemarks(plan),
     ],
-    brief: [...leadingRemarks, ...describeApplyDisruption(plan), ...checkRemarks, ...applyPlanRemarks(plan)],
-    lines: describeApplySteps(plan),
+    disruptionSummary: [
+      ...leadingRemarks,
+      ...describeApplyDisruption(plan),
+      ...checkRemarks,
+      ...applyPlanRemarks(plan),
+    ],
+    stepLines: describeApplySteps(plan),
     differences: [...differences, ...portDifferences(plan.topology, request)],
-    wantedSpec: plan.goal.wanted,
-    changes: hasChanges,
+    wantedSpec: plan.goal.wantedSpec,
+    hasChanges,
     losses: plan.losses,
     lossAvoidanceAdvice: plan.lossAvoidanceAdvice,
-    run: (context) => applyChange(app, { request, plan, restartCheck, unappliedRemarks }, context),
+    run: (context) =>
+      applyChange(app, { request, plan, restartTestResult: restartCheck, unappliedRemarks }, context),
   };
 }
 
@@ -248,14 +273,14 @@ export async function readSpecDifferences(
   listedTopology: TopologySnapshot,
   request: ApplyRequest,
 ): Promise<SpecDifference[]> {
-  const topology = await monitor.query(listedTopology.id, { retry: true });
+  const topology = await monitor.queryNodesOrThrow(listedTopology.id, { retry: true });
   const goal = applyGoalOf(topology, request);
   const portChanges = portDifferences(listedTopology, request);
-  const [serverFacts] = topology.nodes.flatMap(({ answer }) =>
-    answer.kind === 'data' ? [answer.server] : [],
+  const [serverFacts] = topology.nodes.flatMap(({ pollResult }) =>
+    pollResult.kind === 'data' ? [pollResult.server] : [],
   );
   const version = serverFacts && serverVersionOf(serverFacts);
-  if (!version || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
+  if (!version || topology.spec?.shape !== goal.wantedSpec.shape || topology.state !== 'complete')
     return [...findSpecDifferences(topology, goal), ...portChanges];
   // A directive that the user has edited is a difference already,
   // so it is not tried on a server: the present image may not even know it.
@@ -263,7 +288,7 @@ export async function readSpecDifferences(
   const directives = directivesCoveredByGoal(topology, goal).filter(
     (name) => !editedDirectiveNames.includes(name),
   );
-  const lines = configLinesForDirectives(goal.current, version, directives);
+  const lines = configLinesForDirectives(goal.currentSpec, version, directives);
   let settings = directives.map((name) => guessWantedSetting(name, lines));
   let runningSettings = await readRunningSettings(monitor, topology, settings);
   // Starting a server takes a second, so that is only done if a value may just be spelled differently.
@@ -272,8 +297,12 @@ export async function readSpecDifferences(
       differsOnAnyNode(runningSettings.data, setting.name, wantedSettingValue(setting)),
     )
   ) {
-    const operation = { signal: NEVER_ABORTED, step() {} };
-    settings = await testSettingsOnTrialServer({ monitor, topology, operation }, goal.current, directives);
+    const operation = { signal: NEVER_ABORTED, reportStep() {} };
+    settings = await testSettingsOnTrialServer(
+      { monitor, topology, operation },
+      goal.currentSpec,
+      directives,
+    );
     runningSettings = await readRunningSettings(monitor, topology, settings);
   }
   return [...planApply(runningSettings, goal, settings).differences, ...portChanges];

@@ -3,13 +3,13 @@ import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../cor
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { SNAPSHOT_WRITE_TIMEOUT_MS } from '../data-files/consistent-save';
+import { RDB_SAVE_TIMEOUT_MS } from '../data-files/consistent-save';
 import { waitUntilPersisted } from '../data-files/data-files';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import { sendAllOrThrow } from '../nodes/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readServerMemory } from '../nodes/read-memory';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import type { SettingValues } from '../servers/node-change';
 import { readConfigValues } from '../servers/node-config';
 import { readSentinelMasterOptions } from './read-settings';
@@ -35,7 +35,7 @@ export async function configureDataNodes(
   operation: OperationContext,
 ): Promise<Text[]> {
   const masters = nodes.filter(({ role }) => role === 'master');
-  const memoryUsages = await settleAll(
+  const memoryUsages = await awaitAllThenThrow(
     masters.map(async ({ name, connection }) => ({ name, usage: await readServerMemory(connection) })),
   );
   const losses = memoryUsages.flatMap(({ name, usage }) => describeMemoryLoss(name, usage, values) ?? []);
@@ -80,7 +80,7 @@ async function applyToAllOrNone(
 ): Promise<void> {
   const changedNodes: { node: NodeHandle; before: SettingValues }[] = [];
   const restore = async (): Promise<string[]> => {
-    operation.step(text('Restoring the previous settings'));
+    operation.reportStep(text('Restoring the previous settings'));
     const problems: string[] = [];
     for (const { node, before } of changedNodes.reverse()) {
       await operation.assertLockHeld?.();
@@ -97,7 +97,7 @@ async function applyToAllOrNone(
   for (const values of settingBatches)
     for (const node of nodes) {
       try {
-        operation.step(text('Changing the settings of {0}', node.name));
+        operation.reportStep(text('Changing the settings of {0}', node.name));
         throwIfCancelled(operation.signal);
         const before = new Map([...(await read(node))].filter(([name]) => values.has(name)));
         await operation.assertLockHeld?.();
@@ -151,7 +151,7 @@ const writeConfig: WriteSettings = async (node, values, operation) => {
 async function persistData(
   node: NodeHandle,
   wanted: SettingValues,
-  { step, signal, assertLockHeld }: OperationContext,
+  { reportStep: step, signal, assertLockHeld }: OperationContext,
 ): Promise<void> {
   const isAof = wanted.get('appendonly') === 'yes';
   if (!isAof && wanted.get('save') === '') return;
@@ -164,7 +164,7 @@ async function persistData(
   const startWriting = () =>
     sendAllOrThrow(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch(toNotYet);
   step(what);
-  await waitUntil(what, startWriting, { signal, timeoutMs: SNAPSHOT_WRITE_TIMEOUT_MS, everyMs: 50 });
+  await waitUntil(what, startWriting, { signal, timeoutMs: RDB_SAVE_TIMEOUT_MS, pollIntervalMs: 50 });
   await waitUntilPersisted(node, isAof ? 'aof' : 'rdb', signal);
   await assertLockHeld?.();
 }

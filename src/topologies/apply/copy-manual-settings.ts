@@ -6,9 +6,9 @@ import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/mon
 import { timeLimits } from '../../core/time-limits';
 import { findDataMasters } from '../backup/data-masters';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
+import type { OperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
 import { applyServerSettings, readServerSettings } from '../nodes/server-settings';
-import type { Work } from '../nodes/task';
 import { manuallyChangedSettings, readSettingsOfFreshServer } from '../servers/manual-changes';
 import { isDataNode } from '../servers/node-change';
 import { TRIAL_OVERRIDDEN_DIRECTIVES } from '../servers/trial-server';
@@ -17,9 +17,9 @@ import { changedExtraDirectives, FIELD_OF_DIRECTIVE } from './settings';
 /** The settings and users that only the masters of a topology have, and its spec does not. Contains passwords. */
 export interface ManualSettings {
   readonly config: ReadonlyMap<string, string>;
-  readonly users: ReadonlyMap<string, readonly string[]>;
+  readonly aclRulesByUser: ReadonlyMap<string, readonly string[]>;
   /** Names of the settings and users that a copy does not get. */
-  readonly skipped: readonly string[];
+  readonly skippedNames: readonly string[];
   /** Our own users whose rules are not the standard ones: they were changed, or written for another version. */
   readonly usersWithOtherRules: readonly string[];
 }
@@ -45,7 +45,8 @@ export async function readManualSettings(
   const users = new Map<string, readonly string[]>();
   const skipped = new Set<string>();
   const usersWithOtherRules = new Set<string>();
-  if (!spec || !masters[0]) return { config, users, skipped: [], usersWithOtherRules: [] };
+  if (!spec || !masters[0])
+    return { config, aclRulesByUser: users, skippedNames: [], usersWithOtherRules: [] };
   const requestedDirectives = changedExtraDirectives(spec, wanted);
   try {
     const specSettings = await readSettingsOfFreshServer(monitor, topology, spec, masters[0], signal);
@@ -76,7 +77,12 @@ export async function readManualSettings(
     throw wrapServerError(text('The settings of {0} could not be read', topology.name), error);
   }
   for (const name of skipped) config.delete(name);
-  return { config, users, skipped: [...skipped], usersWithOtherRules: [...usersWithOtherRules] };
+  return {
+    config,
+    aclRulesByUser: users,
+    skippedNames: [...skipped],
+    usersWithOtherRules: [...usersWithOtherRules],
+  };
 }
 
 /**
@@ -85,22 +91,28 @@ export async function readManualSettings(
  * @throws Failure
  */
 export async function copyManualSettings(
-  { monitor, operation }: Work<RedisServerAccess>,
+  { monitor, operation }: OperationScope<RedisServerAccess>,
   source: TopologySnapshot,
   copy: TopologySnapshot,
   manualSettings: ManualSettings,
 ): Promise<Text[]> {
-  const names = [...manualSettings.config.keys(), ...[...manualSettings.users.keys()].map(aclEntryName)];
-  const skipped = new Set(manualSettings.skipped);
+  const names = [
+    ...manualSettings.config.keys(),
+    ...[...manualSettings.aclRulesByUser.keys()].map(aclEntryName),
+  ];
+  const skipped = new Set(manualSettings.skippedNames);
   try {
     for (const node of names.length > 0 ? copy.nodes.filter(isDataNode) : []) {
-      operation.step(text('Changing the settings of {0}', node.name));
+      operation.reportStep(text('Changing the settings of {0}', node.name));
       const connection = await monitor.connectionTo(node.id);
       const currentSettings = await readServerSettings(connection);
       const existingUsers = currentSettings.users ?? new Map();
       // If both topologies have an ACL user of the same name, the copy keeps its own definition, on which it depends.
-      const users = new Map([...manualSettings.users, ...existingUsers]);
-      const { changed } = await applyServerSettings(connection, { config: manualSettings.config, users });
+      const users = new Map([...manualSettings.aclRulesByUser, ...existingUsers]);
+      const { changedNames: changed } = await applyServerSettings(connection, {
+        config: manualSettings.config,
+        users,
+      });
       for (const name of names)
         if (
           !changed.includes(name) &&

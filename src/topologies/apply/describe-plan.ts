@@ -99,7 +99,7 @@ export function describeApplyDisruption(plan: ApplyPlan): Text[] {
 export function applyPlanRemarks(plan: ApplyPlan): Text[] {
   const kinds = applyStepKindsOf(plan);
   if (kinds.size === 0) return [];
-  const { wanted } = plan.goal;
+  const { wantedSpec: wanted } = plan.goal;
   const changesField = (field: string): boolean =>
     plan.differences.some((difference) => difference.field === field);
   const remarks: Text[] = [];
@@ -123,7 +123,7 @@ export function applyPlanRemarks(plan: ApplyPlan): Text[] {
         : text('Each data node writes all of its data to disk once.'),
     );
   const warnings = specProblems(wanted, []).filter(({ field }) => changesField(field));
-  return [...remarks, ...warnings.map(({ what }) => what)];
+  return [...remarks, ...warnings.map(({ message: what }) => what)];
 }
 
 /** Numbers and switches have one meaning however they are spelled. Undefined for all other values. */
@@ -131,16 +131,16 @@ const normalizeValue = (value: string): number | boolean | undefined =>
   /^(yes|no)$/i.test(value) ? value.toLowerCase() === 'yes' : parseConfigNumber(value);
 
 /** Whether a server accepts a line, but then uses another value, as a Redis cluster does for `databases`. */
-function isOverriddenByServer({ name, lines, value }: WantedSetting): boolean {
+function isOverriddenByServer({ name, configLines: lines, configGetValue: value }: WantedSetting): boolean {
   const [requested, effective] = [directiveValue(name, lines.slice(-1)), value ?? ''].map(normalizeValue);
   return requested !== undefined && typeof requested === typeof effective && requested !== effective;
 }
 
-const unappliedSettings = ({ settings }: ApplyPlan): WantedSetting[] =>
+const unappliedSettings = ({ wantedSettings: settings }: ApplyPlan): WantedSetting[] =>
   settings.filter((setting) => setting.isIgnoredByServer || isOverriddenByServer(setting));
 
 export const unappliedSettingRemarks = (plan: ApplyPlan): Text[] =>
-  unappliedSettings(plan).map(({ name, lines, value }) => {
+  unappliedSettings(plan).map(({ name, configLines: lines, configGetValue: value }) => {
     const line = `${name} ${directiveValue(name, lines.slice(-1))}`;
     return value === undefined
       ? text('“{0}” is not applied: the servers ignore it.', line)

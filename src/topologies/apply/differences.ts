@@ -24,7 +24,7 @@ export function applyGoalOf(topology: TopologySnapshot, request: ApplyRequest): 
     (field === 'replicasPerMaster' && isFieldRequested('replicas')) ||
     unfinishedFields.includes(field) ||
     currentValues.get(field) !== wantedValues.get(field);
-  return { current, wanted, coversField };
+  return { currentSpec: current, wantedSpec: wanted, coversField };
 }
 
 /** The ports that a file names, and the topology does not have. They never keep its other fields from being applied. */
@@ -34,13 +34,13 @@ export function portDifferences({ spec }: TopologySnapshot, { fields }: ApplyReq
     const from = specFields.get(field);
     const to = fields[field];
     return typeof from === 'number' && typeof to === 'number' && from !== to
-      ? [{ field, from: String(from), to: String(to), inPlace: false }]
+      ? [{ field, from: String(from), to: String(to), canChangeInPlace: false }]
       : [];
   });
 }
 
 export function findSpecDifferences(topology: TopologySnapshot, goal: ApplyGoal): SpecDifference[] {
-  const { current, wanted, coversField } = goal;
+  const { currentSpec: current, wantedSpec: wanted, coversField } = goal;
   const recordedValues = displayValuesOf(current);
   const valuesOnNodes = observedValues(withoutNodesPendingRemoval(topology), goal);
   const differences = [...displayValuesOf(wanted)].flatMap(([field, to]): SpecDifference[] => {
@@ -51,13 +51,13 @@ export function findSpecDifferences(topology: TopologySnapshot, goal: ApplyGoal)
     const from = observedTexts.some((value) => value !== to)
       ? observedTexts.map((value) => value || (observedTexts.length > 1 ? '0' : '')).join(', ')
       : before;
-    return from === to ? [] : [{ field, from, to, inPlace: canChangeFieldInPlace(field, goal) }];
+    return from === to ? [] : [{ field, from, to, canChangeInPlace: canChangeFieldInPlace(field, goal) }];
   });
   const unfinishedDifferences = (topology.unfinishedChange?.fields ?? [])
     .filter((field) => !differences.some((difference) => difference.field === field))
     .map((field): SpecDifference => {
       const to = displayValuesOf(wanted).get(field) ?? '';
-      return { field, from: to, to, inPlace: true };
+      return { field, from: to, to, canChangeInPlace: true };
     });
   return [...differences, ...unfinishedDifferences];
 }
@@ -81,10 +81,12 @@ function displayValuesOf(spec: Spec): Map<string, string> {
 /** The values that nodes report for a field. */
 function observedValues(
   topology: TopologySnapshot,
-  { current, wanted }: ApplyGoal,
+  { currentSpec: current, wantedSpec: wanted }: ApplyGoal,
 ): Record<string, (string | number)[]> {
   const views = allSentinelViews(topology).map(({ view }) => view);
-  const servers = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
+  const servers = topology.nodes.flatMap(({ pollResult }) =>
+    pollResult.kind === 'data' ? [pollResult.server] : [],
+  );
   const shards = topology.nodes.every(observedRole) ? topologyStructure(topology).shards : [];
   const isMaxmemoryInExtraConfig =
     directiveLines('maxmemory', [...current.extraConfig, ...wanted.extraConfig]).length > 0;
@@ -99,17 +101,20 @@ function observedValues(
 }
 
 /** A server that starts with another value of these does not find its data, or is not found by its peers. */
-const FIXED_DIRECTIVES = ['dbfilename', 'appendfilename', 'appenddirname', 'cluster-port'];
+const UNCHANGEABLE_DIRECTIVES = ['dbfilename', 'appendfilename', 'appenddirname', 'cluster-port'];
 
-const extraConfigDifferences = ({ current, wanted }: ApplyGoal): SpecDifference[] =>
+const extraConfigDifferences = ({ currentSpec: current, wantedSpec: wanted }: ApplyGoal): SpecDifference[] =>
   changedExtraDirectives(current, wanted).map((name) => ({
     field: 'extraConfig',
     from: directiveLines(name, current.extraConfig).join('; '),
     to: directiveLines(name, wanted.extraConfig).join('; '),
-    inPlace: !FIXED_DIRECTIVES.includes(name),
+    canChangeInPlace: !UNCHANGEABLE_DIRECTIVES.includes(name),
   }));
 
-function canChangeFieldInPlace(field: string, { current, wanted }: ApplyGoal): boolean {
+function canChangeFieldInPlace(
+  field: string,
+  { currentSpec: current, wantedSpec: wanted }: ApplyGoal,
+): boolean {
   if (field === 'shape') return current.shape === 'replication' && wanted.shape === 'sentinel';
   if (field === 'clients') return wanted.shape === 'cluster';
   return !['auth', 'appRights', 'tls', 'masterName'].includes(field);

@@ -1,7 +1,7 @@
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { directiveNamesIn } from '../../core/model/config/directives';
 import { announcedClientLocation } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -37,9 +37,9 @@ export interface RunningSettings {
   readonly topology: TopologySnapshot;
   /** The settings of each data node, and the options of each sentinel. */
   readonly data: readonly SettingValues[];
-  readonly sentinels: readonly SettingValues[];
+  readonly sentinelSettings: readonly SettingValues[];
   /** The memory of the masters, by name. */
-  readonly memory: ReadonlyMap<string, ServerMemory>;
+  readonly memoryByMaster: ReadonlyMap<string, ServerMemory>;
 }
 
 /** Resolves a request that can be carried out now. @throws CannotChangeInPlaceFailure, Failure */
@@ -51,9 +51,11 @@ export function resolveApplyGoal(topology: TopologySnapshot, request: ApplyReque
     });
   if (state !== 'complete' || !spec) throw new Failure(text('{0} is incomplete', name));
   const goal = applyGoalOf(topology, request);
-  const impossibleDifferences = findSpecDifferences(topology, goal).filter(({ inPlace }) => !inPlace);
+  const impossibleDifferences = findSpecDifferences(topology, goal).filter(
+    ({ canChangeInPlace: inPlace }) => !inPlace,
+  );
   if (impossibleDifferences.length > 0)
-    throw new CannotChangeInPlaceFailure(goal.wanted, impossibleDifferences);
+    throw new CannotChangeInPlaceFailure(goal.wantedSpec, impossibleDifferences);
   // An interrupted restart begins by starting its node, and then checks the others.
   if (!topology.unfinishedChange?.restarting) assertAllNodesReady(topology);
   if (!topology.unfinishedChange) assertNothingUnfinished(topology);
@@ -62,7 +64,7 @@ export function resolveApplyGoal(topology: TopologySnapshot, request: ApplyReque
 
 /** Whether to finish or to undo what another operation has begun is for the user to decide. @throws Failure */
 function assertNothingUnfinished(topology: TopologySnapshot): void {
-  const joiningNames = topology.joining?.map(({ name }) => name).join(', ');
+  const joiningNames = topology.joiningNodes?.map(({ name }) => name).join(', ');
   if (joiningNames)
     throw new Failure(text('{0} is still being added. First finish adding it, or remove it', joiningNames));
   const migratingSlots = openSlots(topology);
@@ -102,7 +104,7 @@ export function assertAllNodesReady(topology: TopologySnapshot): void {
 /** The directives that a request is about. All others stay as they are, also if they were set by hand. */
 export function directivesCoveredByGoal(
   topology: TopologySnapshot,
-  { current, wanted, coversField }: ApplyGoal,
+  { currentSpec: current, wantedSpec: wanted, coversField }: ApplyGoal,
 ): string[] {
   const fieldDirectives = [...FIELD_OF_DIRECTIVE]
     .filter(([, field]) => coversField(field) && (field !== 'nodeTimeoutMs' || wanted.shape === 'cluster'))
@@ -178,15 +180,15 @@ export function planApply(
       .filter(({ field }) => !specDifferences.some((difference) => difference.field === field))
       .map(({ field, option, to }) => ({
         field,
-        from: describeValues(running.sentinels, option),
+        from: describeValues(running.sentinelSettings, option),
         to,
-        inPlace: true,
+        canChangeInPlace: true,
       })),
   ];
   return {
     topology,
     goal,
-    settings: testedSettings,
+    wantedSettings: testedSettings,
     differences: [...specDifferences, ...driftDifferences],
     steps,
     losses: predictMemoryLosses(running, sizeSteps, runtimeValues),
@@ -223,12 +225,12 @@ const driftOf = ({ data }: RunningSettings, setting: WantedSetting): SpecDiffere
   field: FIELD_OF_DIRECTIVE.get(setting.name) ?? 'extraConfig',
   from: `${setting.name} ${describeValues(data, setting.name)}`,
   to: `${setting.name} ${wantedSettingValue(setting) || '""'}`,
-  inPlace: true,
+  canChangeInPlace: true,
 });
 
 /** The steps that clean up what an interrupted change has left half done. */
 function leftoverCleanupSteps(topology: TopologySnapshot): ApplyStep[] {
-  const { unfinishedChange, joining = [] } = topology;
+  const { unfinishedChange, joiningNodes: joining = [] } = topology;
   if (!unfinishedChange) return [];
   const steps: ApplyStep[] = [];
   if (joining.length > 0) steps.push({ kind: 'discardAdditions', nodes: joining });
@@ -239,7 +241,7 @@ function leftoverCleanupSteps(topology: TopologySnapshot): ApplyStep[] {
 
 function restartSteps(
   topology: TopologySnapshot,
-  { current, wanted }: ApplyGoal,
+  { currentSpec: current, wantedSpec: wanted }: ApplyGoal,
   settings: readonly WantedSetting[],
 ): ApplyStep[] {
   // The containers alone do not tell: once a tag has moved on, the engine lists them with an image id.
@@ -247,7 +249,10 @@ function restartSteps(
   const change: RollingRestartChange = {
     ...(isNewImage && { image: wanted.image }),
     ...(settings.length > 0 && {
-      config: { remove: settings.map(({ name }) => name), add: settings.flatMap(({ lines }) => lines) },
+      config: {
+        directivesToRemove: settings.map(({ name }) => name),
+        linesToAdd: settings.flatMap(({ configLines: lines }) => lines),
+      },
     }),
   };
   const needsRestart = topology.unfinishedChange?.restarting || nodesToRestart(topology, change).length > 0;
@@ -255,8 +260,8 @@ function restartSteps(
 }
 
 function sentinelOptionChanges(
-  { sentinels }: RunningSettings,
-  { wanted, coversField }: ApplyGoal,
+  { sentinelSettings: sentinels }: RunningSettings,
+  { wantedSpec: wanted, coversField }: ApplyGoal,
 ): { field: string; option: string; to: string }[] {
   if (wanted.shape !== 'sentinel') return [];
   // A higher quorum could not be reached until the new sentinels are there, so their addition sets it.
@@ -270,7 +275,7 @@ function sentinelOptionChanges(
 
 function announceSteps(
   topology: TopologySnapshot,
-  { wanted }: ApplyGoal,
+  { wantedSpec: wanted }: ApplyGoal,
   differences: readonly SpecDifference[],
 ): ApplyStep[] {
   if (wanted.shape !== 'cluster' || !differences.some(({ field }) => field === 'clients')) return [];
@@ -280,7 +285,7 @@ function announceSteps(
 
 /** Assumes that the data ends up evenly spread if slots move. Each step checks again with the real figures. */
 function predictMemoryLosses(
-  { memory }: RunningSettings,
+  { memoryByMaster: memory }: RunningSettings,
   sizeSteps: readonly ResizeStep[],
   values: SettingValues,
 ): Text[] {
@@ -295,6 +300,6 @@ function predictMemoryLosses(
 
 /** The directives that the user has changed, now or in a change that did not finish. */
 export const editedDirectives = ({ unfinishedChange }: TopologySnapshot, goal: ApplyGoal): string[] => [
-  ...changedExtraDirectives(goal.current, goal.wanted),
+  ...changedExtraDirectives(goal.currentSpec, goal.wantedSpec),
   ...(unfinishedChange?.directives ?? []),
 ];

@@ -3,7 +3,7 @@ import { countSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole, type Shard, shardNodesOf, topologyStructure } from '../../core/model/topology';
 import { type MasterSlots, type SlotMovePlan, slotsByMaster } from '../slots/plans/moves';
-import { DEFAULT_REBALANCE_THRESHOLD, planRebalance } from '../slots/plans/plan-migration';
+import { DEFAULT_REBALANCE_THRESHOLD_PERCENT, planRebalance } from '../slots/plans/plan-migration';
 import type { ResizeStep } from './apply-plan';
 import type { ApplyGoal } from './wanted-spec';
 
@@ -38,14 +38,14 @@ export const planEqualSlotShares = (
   planRebalance(masterSlots, {
     kind: 'rebalance',
     weights: Object.fromEntries(leavingMasters.map(({ id }) => [id, 0])),
-    thresholdPercent: DEFAULT_REBALANCE_THRESHOLD,
+    thresholdPercent: DEFAULT_REBALANCE_THRESHOLD_PERCENT,
     includeEmpty: true,
   });
 
 /** The steps to the wanted size. Nodes are added before any is removed, and no slot moves twice. */
 export function planResizeSteps(
   topology: TopologySnapshot,
-  { wanted, coversField }: ApplyGoal,
+  { wantedSpec: wanted, coversField }: ApplyGoal,
 ): ResizeStep[] {
   const { shards, sentinels } = topologyStructure(topology);
   const isCluster = wanted.shape === 'cluster';
@@ -105,9 +105,11 @@ function surplusNodes(
   count: number,
   stayingNodes: readonly NodeSnapshot[],
 ): NodeSnapshot[] {
-  const penaltyOf = ({ answer, container }: NodeSnapshot, i: number): number => {
+  const penaltyOf = ({ pollResult, container }: NodeSnapshot, i: number): number => {
     const isCutOff =
-      answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'replica' &&
+      pollResult.replication.linkStatus === 'down';
     const sharesMachine = [...stayingNodes, ...nodes.slice(0, i)].some(
       (other) => other.container?.machine === container?.machine,
     );

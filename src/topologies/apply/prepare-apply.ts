@@ -6,7 +6,7 @@ import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { respondingNodeHandles } from '../nodes/node-handle';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { assertFreeAddressesForAdditions } from '../scaling/allocate-addresses';
 import { FULL_SYNC_TIMEOUT_MS } from '../scaling/join-cluster';
@@ -17,7 +17,7 @@ import { planNonKeyDataCopy } from '../slots/copy-non-key-data';
 import { countKeysOfMoves } from '../slots/count-keys';
 import { checkWithMigrationNodes } from '../slots/migration-node';
 import { chooseSupportedMigrationMethod } from '../slots/plans/migration-method';
-import { slotMoveObstacle, slotsByMaster } from '../slots/plans/moves';
+import { slotsByMaster, whySlotsCannotMove } from '../slots/plans/moves';
 import { NON_KEY_DATA_LOSS_ADVICE } from '../slots/plans/plan-non-key-data';
 import { COMPACTION_RULE_LOSS_ADVICE, describeCompactionRuleLoss } from '../slots/time-series-rules';
 import { type ApplyPlan, type ApplyStep, allApplySteps, nodesRemovedBy, type ResizeStep } from './apply-plan';
@@ -32,30 +32,30 @@ import type { ApplyRequest } from './wanted-spec';
  * @throws CannotChangeInPlaceFailure, Failure, Cancelled
  */
 export async function prepareApply(
-  work: Work,
+  scope: OperationScope,
   topologyId: string,
   request: ApplyRequest,
   earlierPlan?: ApplyPlan,
 ): Promise<ApplyPlan> {
-  const { monitor } = work;
-  await monitor.relist();
-  const queriedTopology = await monitor.query(topologyId, { retry: true });
+  const { monitor } = scope;
+  await monitor.relistTopologies();
+  const queriedTopology = await monitor.queryNodesOrThrow(topologyId, { retry: true });
   const topology = queriedTopology.unfinishedChange?.rebalance
-    ? await waitForSlotMovesToFinish(work, topologyId)
+    ? await waitForSlotMovesToFinish(scope, topologyId)
     : queriedTopology;
   const goal = resolveApplyGoal(topology, request);
   const directives = directivesCoveredByGoal(topology, goal);
   const canReuseSettings =
     earlierPlan &&
     deepEqual(
-      [earlierPlan.goal.wanted, earlierPlan.settings.map(({ name }) => name)],
-      [goal.wanted, directives],
+      [earlierPlan.goal.wantedSpec, earlierPlan.wantedSettings.map(({ name }) => name)],
+      [goal.wantedSpec, directives],
     );
   const settings = canReuseSettings
-    ? earlierPlan.settings
-    : await testSettingsOnTrialServer({ ...work, topology }, goal.wanted, directives);
+    ? earlierPlan.wantedSettings
+    : await testSettingsOnTrialServer({ ...scope, topology }, goal.wantedSpec, directives);
   const plan = planApply(await readRunningSettings(monitor, topology, settings), goal, settings);
-  const losses = await precheckResize(work, plan);
+  const losses = await precheckResize(scope, plan);
   return {
     ...plan,
     losses: [...plan.losses, ...losses.map(({ what }) => what)],
@@ -65,7 +65,7 @@ export async function prepareApply(
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
 export function waitForSlotMovesToFinish(
-  { monitor, operation: { signal, step } }: Work<RedisServerAccess>,
+  { monitor, operation: { signal, reportStep: step } }: OperationScope<RedisServerAccess>,
   topologyId: string,
 ): Promise<TopologySnapshot> {
   const what = text('Waiting for the servers to finish moving slots');
@@ -74,16 +74,20 @@ export function waitForSlotMovesToFinish(
     return new ConditionNotMet(reason);
   };
   const poll = async (): Promise<TopologySnapshot | ConditionNotMet> => {
-    const nodes = await respondingNodeHandles(monitor, await monitor.query(topologyId, { retry: true }));
+    const nodes = await respondingNodeHandles(
+      monitor,
+      await monitor.queryNodesOrThrow(topologyId, { retry: true }),
+    );
     for (const { name, role, connection } of nodes)
       if (role === 'master' && (await isMigratingAtomically(connection)))
         return notYet(`${name} is migrating slots`);
-    const topology = await monitor.query(topologyId, { retry: true });
+    const topology = await monitor.queryNodesOrThrow(topologyId, { retry: true });
     // Open slots do not settle by themselves.
-    const isStillPropagating = slotOwners(topology).disputed.length > 0 && openSlots(topology).length === 0;
+    const isStillPropagating =
+      slotOwners(topology).disputedSlots.length > 0 && openSlots(topology).length === 0;
     return isStillPropagating ? notYet('the nodes disagree about the owners of slots') : topology;
   };
-  return waitUntil(what, poll, { signal, timeoutMs: FULL_SYNC_TIMEOUT_MS, everyMs: 250 });
+  return waitUntil(what, poll, { signal, timeoutMs: FULL_SYNC_TIMEOUT_MS, pollIntervalMs: 250 });
 }
 
 type ResizeLoss = Pick<LossNotAcceptedFailure, 'what' | 'next'>;
@@ -93,7 +97,7 @@ type AdditionStep = Extract<ResizeStep, { kind: `add${string}` }>;
 const isAddition = (step: ApplyStep | ResizeStep): step is AdditionStep => step.kind.startsWith('add');
 
 export function additionRequestOf(step: AdditionStep): NodeAdditionRequest {
-  if (step.kind === 'addReplica') return { kind: 'replica', of: step.master.id };
+  if (step.kind === 'addReplica') return { kind: 'replica', masterId: step.master.id };
   if (step.kind === 'addShard') return { kind: 'shard', replicas: step.replicas };
   return { kind: 'sentinels', count: step.count, quorum: step.quorum };
 }
@@ -104,7 +108,10 @@ export function additionRequestOf(step: AdditionStep): NodeAdditionRequest {
  * @returns the losses that moving slots and removing masters would cause
  * @throws Failure, Cancelled
  */
-async function precheckResize({ monitor, operation }: Work, plan: ApplyPlan): Promise<ResizeLoss[]> {
+async function precheckResize(
+  { monitor, operation }: OperationScope,
+  plan: ApplyPlan,
+): Promise<ResizeLoss[]> {
   const { topology } = plan;
   const additions = allApplySteps(plan).filter(isAddition).map(additionRequestOf);
   await assertFreeAddressesForAdditions(await monitor.connect(), topology, additions);
@@ -126,14 +133,14 @@ const lossesRefusedBy = (check: Promise<void>): Promise<ResizeLoss[]> =>
     },
   );
 
-async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<ResizeLoss[]> {
-  const { monitor, operation } = work;
+async function lossesOfMoves(scope: OperationScope, plan: ApplyPlan): Promise<ResizeLoss[]> {
+  const { monitor, operation } = scope;
   const { topology } = plan;
   const steps = allApplySteps(plan);
   const move = steps.find((step) => step.kind === 'moveSlots');
   // Slots that an interrupted change has left open are closed first.
   if (!move || topology.unfinishedChange) return [];
-  const obstacle = slotMoveObstacle(topology);
+  const obstacle = whySlotsCannotMove(topology);
   if (obstacle)
     throw nothingChangedFailure(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle));
   // Say the plan also upgrades Redis or changes maxmemory.
@@ -147,9 +154,9 @@ async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<ResizeLoss[]>
   const movePlan = planEqualSlotShares([...slotsByMaster(topology), ...newMasters], move.drainedMasters);
   if (movePlan.kind !== 'move') return [];
   if (newMasters.length === 0 && !changesServers)
-    return lossesRefusedBy(checkSlotMoves({ ...work, topology }, movePlan.moves));
+    return lossesRefusedBy(checkSlotMoves({ ...scope, topology }, movePlan.moves));
   return checkWithMigrationNodes(monitor, topology, async (nodes) => {
-    const countedMoves = await countKeysOfMoves(movePlan.moves, async (id) => nodes.of(id));
+    const countedMoves = await countKeysOfMoves(movePlan.moves, async (id) => nodes.nodeById(id));
     const { method } = chooseSupportedMigrationMethod(topology, movePlan.moves);
     const newIds = newMasters.map(({ id }) => id);
     const compactionRuleLosses = await describeCompactionRuleLoss(nodes, countedMoves, operation.signal);

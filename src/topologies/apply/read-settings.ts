@@ -12,12 +12,12 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { isDataNodeHandle, type NodeHandle, respondingNodeHandles } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readServerMemory } from '../nodes/read-memory';
 import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { withBusProtectedModeAdapted } from '../server-config/cluster-bus';
-import { dataAuthLines } from '../server-config/server-config';
+import { dataNodeAuthLines } from '../server-config/server-config';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { isDataNode, type SettingValues } from '../servers/node-change';
 import { readConfigValues, utf8AsLatin1 } from '../servers/node-config';
@@ -48,7 +48,7 @@ export async function readRunningSettings(
   const engine = await monitor.connect();
   const nodes = await respondingNodeHandles(monitor, withoutNodesPendingRemoval(topology));
   const names = settings.map(({ name }) => name);
-  const settingsMissingFromConfigGet = settings.filter(({ value }) => value === undefined);
+  const settingsMissingFromConfigGet = settings.filter(({ configGetValue: value }) => value === undefined);
   const readDataNode = async ({ connection, containerId }: NodeHandle): Promise<SettingValues> => {
     const values = new Map(await readConfigValues(connection, names));
     const file =
@@ -65,7 +65,7 @@ export async function readRunningSettings(
     targets: readonly NodeHandle[],
     read: (node: NodeHandle) => Promise<T>,
   ): Promise<T[]> =>
-    settleAll(
+    awaitAllThenThrow(
       targets.map((node) =>
         read(node).catch(rethrowAsFailure(text('The settings of {0} could not be read', node.name))),
       ),
@@ -75,8 +75,8 @@ export async function readRunningSettings(
   return {
     topology,
     data: await readEach(nodes.filter(isDataNodeHandle), readDataNode),
-    sentinels: await readEach(sentinels, readSentinel),
-    memory: new Map(
+    sentinelSettings: await readEach(sentinels, readSentinel),
+    memoryByMaster: new Map(
       await readEach(
         masters,
         async ({ name, connection }) => [name, await readServerMemory(connection)] as const,
@@ -91,7 +91,7 @@ export async function readRunningSettings(
  * @throws Failure with the server's message if it rejects a line; Cancelled
  */
 export async function testSettingsOnTrialServer(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   spec: Spec,
   directives: readonly string[],
 ): Promise<WantedSetting[]> {
@@ -104,12 +104,12 @@ export async function testSettingsOnTrialServer(
     ? await readContainerImageName(engine, requireContainer(node).id, signal)
     : spec.image;
   await ensureImage(engine, image, operation);
-  operation.step(text('Trying the settings on a temporary server'));
+  operation.reportStep(text('Trying the settings on a temporary server'));
   const version = await readServerVersion(engine, image, signal);
   const lines = configLinesForDirectives(spec, version, directives);
   const conf = [
     (await readImageStartOptions(engine, image, signal)).moduleConf,
-    ...dataAuthLines(spec, await monitor.credentials.secretsOf(topology.id), version),
+    ...dataNodeAuthLines(spec, await monitor.credentials.secretsOf(topology.id), version),
     // A cluster node overrides some values, such as that of `databases`.
     ...(spec.shape === 'cluster' ? ['cluster-enabled yes'] : []),
     ...lines,
@@ -135,7 +135,7 @@ export async function testSettingsOnTrialServer(
 }
 
 /** Servers accept some old directives without effect. They do not report them, and CONFIG REWRITE comments them out. */
-const isObsolete = ({ name, lines, value }: WantedSetting): boolean =>
+const isObsolete = ({ name, configLines: lines, configGetValue: value }: WantedSetting): boolean =>
   value === undefined &&
   lines.length > 0 &&
   name !== 'rename-command' &&
@@ -150,8 +150,13 @@ async function probeSetting(
   if (name === 'loglevel')
     await connection.run(['CONFIG', 'SET', name, directiveValue(name, lines.slice(-1)) || 'notice']);
   else if (TRIAL_OVERRIDDEN_DIRECTIVES.includes(name))
-    return { name, lines, value: undefined, canChangeAtRuntime: false };
+    return { name, configLines: lines, configGetValue: undefined, canChangeAtRuntime: false };
   const value = (await readConfigValues(connection, [name])).get(name);
-  const [reply] = value === undefined ? [] : await connection.batch([['CONFIG', 'SET', name, value]]);
-  return { name, lines, value, canChangeAtRuntime: value !== undefined && !(reply instanceof ServerError) };
+  const [reply] = value === undefined ? [] : await connection.runAllSettled([['CONFIG', 'SET', name, value]]);
+  return {
+    name,
+    configLines: lines,
+    configGetValue: value,
+    canChangeAtRuntime: value !== undefined && !(reply instanceof ServerError),
+  };
 }

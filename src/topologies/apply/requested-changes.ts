@@ -53,7 +53,7 @@ export async function describeFileDifferences(
 
 /** Warns that a topology may only share its name with the one that a file means. */
 export const createdFromOtherFileWarning = (
-  { name, file }: TopologySnapshot,
+  { name, topologyFileId: file }: TopologySnapshot,
   fileId: string,
 ): Text | undefined =>
   file === undefined || file === fileId
@@ -62,7 +62,7 @@ export const createdFromOtherFileWarning = (
 
 export interface ApplyResultJson {
   readonly changed: boolean;
-  readonly differences: readonly Omit<SpecDifference, 'inPlace'>[];
+  readonly differences: readonly Omit<SpecDifference, 'canChangeInPlace'>[];
   readonly summary: string;
   readonly notes: readonly string[];
   readonly backup: string | undefined;
@@ -70,11 +70,11 @@ export interface ApplyResultJson {
 
 /** Converts a result to the plain data that other programs get. */
 export const toApplyResultJson = (result: ApplySpecResult, translate?: Translate): ApplyResultJson => ({
-  changed: result.changed,
+  changed: result.hasChanged,
   differences: toDifferencesJson(result.differences),
   summary: render(result.summary, translate),
   notes: result.remarks.map((remark) => render(remark, translate)),
-  backup: result.backup,
+  backup: result.backupName,
 });
 
 export const toDifferencesJson = (differences: readonly SpecDifference[]): ApplyResultJson['differences'] =>

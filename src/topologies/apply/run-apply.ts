@@ -51,7 +51,7 @@ interface ApplyOptions {
   /** Limit for moving slots; see moveSlots. */
   readonly blockBudgetMs: number;
   /** The check of the plan's restart, if it has one. */
-  readonly restartCheck: RestartTestResult | undefined;
+  readonly restartTestResult: RestartTestResult | undefined;
   /** Kept in the record, for the case that this process dies. */
   readonly resumeInfo: Pick<UnfinishedChange, 'creator' | 'request'>;
 }
@@ -60,7 +60,7 @@ interface ApplyRun extends ApplyOptions {
   readonly plan: ApplyPlan;
   readonly progressRecorder: ApplyProgressRecorder;
   readonly operation: OperationContext;
-  backup?: string | undefined;
+  backupName?: string | undefined;
   /** Whether a step has been carried out, also one within another. */
   hasChanged?: boolean;
 }
@@ -73,7 +73,7 @@ export async function runApply(
   options: ApplyOptions,
   plan: ApplyPlan,
   operation: OperationContext,
-): Promise<{ remarks: Text[]; backup: string | undefined }> {
+): Promise<{ remarks: Text[]; backupName: string | undefined }> {
   assertLossAccepted(operation, plan.losses, plan.lossAvoidanceAdvice ?? MEMORY_LOSS_ADVICE);
   throwIfCancelled(operation.signal);
   const progressRecorder = new ApplyProgressRecorder({ monitor: options.monitor, operation }, plan);
@@ -103,7 +103,7 @@ export async function runApply(
   }
   await verifyApplied(run);
   await progressRecorder.recordFinished();
-  return { remarks, backup: run.backup };
+  return { remarks, backupName: run.backupName };
 }
 
 /** @returns remarks */
@@ -113,9 +113,9 @@ async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<rea
   throwIfCancelled(operation.signal);
   switch (step.kind) {
     case 'discardAdditions':
-      for (const addition of new Set(step.nodes.map((node) => node.addition)))
+      for (const addition of new Set(step.nodes.map((node) => node.additionId)))
         await removeUnfinishedAddition({ ...run, topology: plan.topology }, addition);
-      await monitor.relist();
+      await monitor.relistTopologies();
       return [];
     case 'finishMigration':
       return withMigrationProgress(run, () =>
@@ -127,12 +127,12 @@ async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<rea
         { monitor, operation },
         id,
         step.change,
-        run.restartCheck,
+        run.restartTestResult,
       );
-      run.backup = backup?.name;
+      run.backupName = backup?.name;
       await progressRecorder.recordProgress(
         { restarting: false, image: undefined },
-        { image: plan.goal.wanted.image },
+        { image: plan.goal.wantedSpec.image },
       );
       return notes;
     }
@@ -170,7 +170,9 @@ async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<rea
       if (movePlan.kind === 'nothing') return [];
       return withoutReplicaMigration(monitor, step.drainedMasters, () =>
         withMigrationProgress(run, () =>
-          moveSlots({ monitor, operation }, migrations, id, movePlan.moves, { blockBudgetMs }),
+          moveSlots({ monitor, operation }, migrations, id, movePlan.moves, {
+            maxMigrateCallMs: blockBudgetMs,
+          }),
         ),
       );
     }
@@ -180,7 +182,7 @@ async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<rea
 }
 
 async function resize(run: ApplyRun): Promise<Text[]> {
-  const topology = await run.monitor.query(run.plan.topology.id, { retry: true });
+  const topology = await run.monitor.queryNodesOrThrow(run.plan.topology.id, { retry: true });
   assertAllNodesReady(topology);
   // Finishing a migration may have emptied another shard.
   const pendingNodes = nodesPendingRemoval(topology);
@@ -211,7 +213,7 @@ async function runAddition(
 ): Promise<Text[]> {
   const addition = await prepareNodeAddition(monitor, plan.topology.id, request);
   // The topology has the old spec until the end, but new nodes start with the new settings.
-  const spec = withSettingsOf(plan.goal.wanted, addition.spec);
+  const spec = withSettingsOf(plan.goal.wantedSpec, addition.spec);
   return addNodes({ monitor, operation }, { ...addition, spec }, { willReceiveSlots: true });
 }
 
@@ -243,7 +245,7 @@ async function withMigrationProgress(
     const progress = migrations.progressOf(plan.topology.id);
     if (!progress || progress.slotsDone - reportedSlots <= progress.slotsTotal / 10) return;
     reportedSlots = progress.slotsDone;
-    operation.step(describeMigrationProgress(progress));
+    operation.reportStep(describeMigrationProgress(progress));
   });
   const { outcome, remarks } = await migrate().finally(unsubscribe);
   if (outcome === 'cancelled') throw new Cancelled();
@@ -255,7 +257,7 @@ async function withMigrationProgress(
  * @throws Failure unless all respond
  */
 async function queryAllNodes({ monitor, plan }: ApplyRun): Promise<NodeHandle[]> {
-  const topology = await monitor.query(plan.topology.id, { retry: true });
+  const topology = await monitor.queryNodesOrThrow(plan.topology.id, { retry: true });
   assertAllNodesReady(topology);
   return respondingNodeHandles(monitor, withoutNodesPendingRemoval(topology));
 }
@@ -263,10 +265,10 @@ async function queryAllNodes({ monitor, plan }: ApplyRun): Promise<NodeHandle[]>
 /** The change is complete if the topology works, and planning it again finds nothing to do. @throws Failure */
 async function verifyApplied(run: ApplyRun): Promise<void> {
   const { monitor, operation } = run;
-  const { goal, settings } = run.plan;
+  const { goal, wantedSettings: settings } = run.plan;
   const { id, name } = run.plan.topology;
-  operation.step(text('Checking {0}', name));
-  const expected = { shape: goal.wanted.shape, name: masterNameOf(goal.wanted) };
+  operation.reportStep(text('Checking {0}', name));
+  const expected = { shape: goal.wantedSpec.shape, name: masterNameOf(goal.wantedSpec) };
   // Without test writes, which the new settings may rule out.
   assertChecksPassed(
     await runReadinessChecks(
@@ -278,13 +280,17 @@ async function verifyApplied(run: ApplyRun): Promise<void> {
     ),
   );
   const topology = {
-    ...(await monitor.query(id, { retry: true })),
-    spec: goal.wanted,
+    ...(await monitor.queryNodesOrThrow(id, { retry: true })),
+    spec: goal.wantedSpec,
     unfinishedChange: undefined,
   };
   assertAllNodesReady(topology);
   const runningSettings = await readRunningSettings(monitor, topology, settings);
-  const remainingPlan = planApply(runningSettings, { ...goal, current: currentSpecOf(topology) }, settings);
+  const remainingPlan = planApply(
+    runningSettings,
+    { ...goal, currentSpec: currentSpecOf(topology) },
+    settings,
+  );
   const remainingLines =
     remainingPlan.differences.length > 0
       ? remainingPlan.differences.map(describeDifference)

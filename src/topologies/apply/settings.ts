@@ -17,9 +17,9 @@ import type { SettingValues } from '../servers/node-change';
 export interface WantedSetting {
   readonly name: string;
   /** Its lines in the configuration file; none if it has its default. */
-  readonly lines: readonly string[];
+  readonly configLines: readonly string[];
   /** As CONFIG GET reports it. Undefined if only the file shows it, as with `rename-command`. */
-  readonly value: string | undefined;
+  readonly configGetValue: string | undefined;
   readonly canChangeAtRuntime: boolean;
   /** Servers accept it for compatibility, and do nothing with it. */
   readonly isIgnoredByServer?: boolean;
@@ -55,11 +55,19 @@ export function guessWantedSetting(name: string, allLines: readonly string[]): W
     .join(' ')
     .trim();
   const value = rawValue.replace(/^(\d+)mb$/i, (_, mb: string) => String(Number(mb) * 2 ** 20));
-  return { name, lines, value: name === 'maxmemory' ? value || '0' : value, canChangeAtRuntime: true };
+  return {
+    name,
+    configLines: lines,
+    configGetValue: name === 'maxmemory' ? value || '0' : value,
+    canChangeAtRuntime: true,
+  };
 }
 
-export const wantedSettingValue = ({ name, value, lines }: WantedSetting): string =>
-  value ?? directiveValue(name, lines);
+export const wantedSettingValue = ({
+  name,
+  configGetValue: value,
+  configLines: lines,
+}: WantedSetting): string => value ?? directiveValue(name, lines);
 
 /** The directives whose extra lines were added, changed or removed. */
 export const changedExtraDirectives = ({ extraConfig: from }: Spec, { extraConfig: to }: Spec): string[] =>
@@ -81,14 +89,14 @@ export function describeMemoryLoss(
   wanted: SettingValues,
   incomingBytes = 0,
 ): Text | undefined {
-  const limit = Number(wanted.get('maxmemory') ?? memory.limit);
+  const limit = Number(wanted.get('maxmemory') ?? memory.maxmemoryBytes);
   const policy = wanted.get('maxmemory-policy') ?? memory.evictionPolicy;
   const evictionRank = (name: string): number =>
     ['noeviction', 'volatile', 'allkeys'].findIndex((kind) => name.startsWith(kind));
-  const used = memory.used + incomingBytes;
+  const used = memory.usedBytes + incomingBytes;
   const isWorse =
     incomingBytes > 0 ||
-    isLowerMemoryLimit(limit, memory.limit) ||
+    isLowerMemoryLimit(limit, memory.maxmemoryBytes) ||
     evictionRank(policy) > evictionRank(memory.evictionPolicy);
   if (!isWorse || limit === 0 || used <= limit * FULL_RATIO) return undefined;
   const sizes = [nodeName, formatBytes(used), formatBytes(limit)];

@@ -21,8 +21,8 @@ export type { ApplyRequest };
 
 /** A request, resolved against a topology. */
 export interface ApplyGoal {
-  readonly current: Spec;
-  readonly wanted: Spec;
+  readonly currentSpec: Spec;
+  readonly wantedSpec: Spec;
   /** Whether the request is about a field. Others stay as they are, even if the nodes disagree about them. */
   readonly coversField: (field: string) => boolean;
 }
@@ -58,14 +58,14 @@ export function specForApplyRequest(current: Spec, { fields, omitted }: ApplyReq
     keptFields.quorum = quorumFor(current, requested.sentinels);
   if (omitted === 'default' && shape === 'sentinel')
     Object.assign(keptFields, legacyFileDefaults(current, requested));
-  const fixedFields = pickCurrentFields((field) => UNCOMPARED_FIELDS.includes(field));
+  const uncomparedFields = pickCurrentFields((field) => UNCOMPARED_FIELDS.includes(field));
   const { seed: _loaded, ...changes } = requested;
   // A misspelled field has to be refused even if its value is null.
   const unknownFields = Object.keys(fields).filter(
     (field) => fields[field] === null && !(field in topologySchema.shape),
   );
   for (const field of unknownFields) changes[field] = '';
-  const wanted = specFromFields({ shape, ...keptFields, ...changes, ...fixedFields }, current.name);
+  const wanted = specFromFields({ shape, ...keptFields, ...changes, ...uncomparedFields }, current.name);
   return { ...wanted, ...(current.seeded && { seeded: true }) };
 }
 

@@ -1,13 +1,13 @@
 import { readReplicationLogs } from '../../core/activity/replication-logs';
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { throwIfCancelled, warnOnError } from '../../core/model/failure';
-import { streamForksInLogsAndInfo } from '../../core/model/losses/replication-log';
 import {
+  type DivergencePoint,
   lastSharedOffset,
   promotionPointsInInfo,
-  type StreamFork,
   streamPositionOf,
-} from '../../core/model/losses/stream-forks';
+} from '../../core/model/losses/divergence-points';
+import { divergencePointsInLogsAndInfo } from '../../core/model/losses/replication-log';
 import type { ReplicatedWrite, UnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
 import { hasNeverReplicated, type InfoFields } from '../../core/model/parse/info';
 import { parseKeyPositions } from '../../core/model/slots/key-positions';
@@ -17,13 +17,13 @@ import { asArray } from '../../core/model/util/json';
 import type { RedisServerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { BacklogReader } from '../../core/redis/replication-stream';
-import { NoReply } from '../../core/redis/reply';
+import { NoReplyError } from '../../core/redis/reply';
 import { ProtocolError } from '../../core/redis/tokenizer';
 import { timeLimits } from '../../core/time-limits';
 import { keyCountsByDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection, serverTargetOf } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { isServerRequestError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 import { ReplicatedWriteCollector } from './write-list';
 
 /**
@@ -38,7 +38,7 @@ const MAX_READ_BYTES = 64 * 1024 * 1024;
 /** Another node, and the last offset that it has in common with the master. */
 interface NodeWithSharedHistory {
   readonly node: NodeSnapshot;
-  readonly offset: number;
+  readonly lastSharedOffset: number;
 }
 
 /**
@@ -49,28 +49,28 @@ interface NodeWithSharedHistory {
  * @throws Failure, Cancelled
  */
 export async function readUnreplicatedWrites(
-  task: Task<RedisServerAccess>,
+  scope: TopologyOperationScope<RedisServerAccess>,
   master: NodeSnapshot,
   { isPaused = false }: { readonly isPaused?: boolean } = {},
 ): Promise<UnreplicatedWrites | undefined> {
   if (observedRole(master) !== 'master') return undefined;
   const isExpected = (error: unknown): boolean =>
     isServerRequestError(error) || error instanceof ProtocolError;
-  return readBacklog(task, master, isPaused ? [0] : PAUSE_DURATIONS_MS).catch(
-    warnOnError(task.monitor.log, `reading the backlog of ${master.name}`, isExpected),
+  return readBacklog(scope, master, isPaused ? [0] : PAUSE_DURATIONS_MS).catch(
+    warnOnError(scope.monitor.log, `reading the backlog of ${master.name}`, isExpected),
   );
 }
 
 async function readBacklog(
-  task: Task<RedisServerAccess>,
+  scope: TopologyOperationScope<RedisServerAccess>,
   master: NodeSnapshot,
   pausesMs: readonly number[],
 ): Promise<UnreplicatedWrites | undefined> {
-  const { monitor, operation } = task;
+  const { monitor, operation } = scope;
   using connection = openDedicatedConnection(monitor, master);
-  const [commandTable, forks] = await Promise.all([
+  const [commandTable, divergencePoints] = await Promise.all([
     connection.run(['COMMAND'], timeLimits.slowReply),
-    findForks(task, master),
+    findDivergencePoints(scope, master),
   ]);
   using reader = await BacklogReader.open(serverTargetOf(monitor, master));
   throwIfCancelled(operation.signal);
@@ -81,9 +81,11 @@ async function readBacklog(
     offset: Number(info.get('master_repl_offset')),
   };
   // A stream that begins with what was loaded from disk may have writes that no offset counts.
-  const trustedForks = forks.filter(({ node }) => node !== master.id || !hasNeverReplicated(info));
-  const relatedNodes = findNodesWithSharedHistory(task, master, endPosition, trustedForks);
-  const isReadable = ({ offset }: NodeWithSharedHistory): boolean =>
+  const trustedDivergencePoints = divergencePoints.filter(
+    ({ node }) => node !== master.id || !hasNeverReplicated(info),
+  );
+  const relatedNodes = findNodesWithSharedHistory(scope, master, endPosition, trustedDivergencePoints);
+  const isReadable = ({ lastSharedOffset: offset }: NodeWithSharedHistory): boolean =>
     info.get('repl_backlog_active') === '1' &&
     offset + 1 >= Number(info.get('repl_backlog_first_byte_offset')) &&
     endPosition.offset - offset <= MAX_READ_BYTES;
@@ -94,26 +96,28 @@ async function readBacklog(
     serverTime(info),
     onlyDatabase(info),
   );
-  if (furthestBehind && furthestBehind.offset < endPosition.offset)
+  if (furthestBehind && furthestBehind.lastSharedOffset < endPosition.offset)
     await reader.read(
       endPosition.replicationId,
-      furthestBehind.offset,
+      furthestBehind.lastSharedOffset,
       endPosition.offset,
       (command, offset) => writeCollector.add(command, offset),
     );
   await resolveKeys(connection, writeCollector);
   const expiries = furthestBehind
-    ? await findDeletionsMissingOn(task, furthestBehind.node, writeCollector.possibleExpiries)
+    ? await findDeletionsMissingOn(scope, furthestBehind.node, writeCollector.possibleExpiries)
     : new Set();
   const writes = writeCollector.writes.filter((write) => !expiries.has(write));
   const missingWritesByNode = relatedNodes.map((related) => ({
     node: related.node.id,
-    offset: related.offset,
-    count: isReadable(related) ? writes.filter(({ offset }) => offset > related.offset).length : undefined,
+    offset: related.lastSharedOffset,
+    count: isReadable(related)
+      ? writes.filter(({ offset }) => offset > related.lastSharedOffset).length
+      : undefined,
   }));
   const backlogSize = Math.min(MAX_READ_BYTES, Number(info.get('repl_backlog_size')));
   const hasOverflowed = relatedNodes.some(
-    (one) => !isReadable(one) && endPosition.offset - one.offset > backlogSize,
+    (one) => !isReadable(one) && endPosition.offset - one.lastSharedOffset > backlogSize,
   );
   return {
     end: endPosition,
@@ -130,33 +134,36 @@ async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]
     const info = await reader.readInfo(pauseMs);
     if (pauseMs === 0 || performance.now() - sentAt < pauseMs / 3) return info;
   }
-  throw new NoReply('it replies too slowly');
+  throw new NoReplyError('it replies too slowly');
 }
 
 /** INFO reports only each master's last promotion. The logs are read if that does not lead to another master. */
-async function findForks(task: Task<TopologyReader>, master: NodeSnapshot): Promise<StreamFork[]> {
-  const { monitor, topology } = task;
-  const forks = promotionPointsInInfo(topology);
+async function findDivergencePoints(
+  scope: TopologyOperationScope<TopologyReader>,
+  master: NodeSnapshot,
+): Promise<DivergencePoint[]> {
+  const { monitor, topology } = scope;
+  const divergencePoints = promotionPointsInInfo(topology);
   const position = streamPositionOf(master);
-  const relatedNodes = position ? findNodesWithSharedHistory(task, master, position, forks) : [];
-  if (relatedNodes.some(({ node }) => observedRole(node) === 'master')) return forks;
-  return streamForksInLogsAndInfo(topology, await readReplicationLogs(monitor, topology));
+  const relatedNodes = position ? findNodesWithSharedHistory(scope, master, position, divergencePoints) : [];
+  if (relatedNodes.some(({ node }) => observedRole(node) === 'master')) return divergencePoints;
+  return divergencePointsInLogsAndInfo(topology, await readReplicationLogs(monitor, topology));
 }
 
 /** The nodes that share history with the master. The node that lacks the most comes first. */
 function findNodesWithSharedHistory(
-  { topology }: Task<TopologyReader>,
+  { topology }: TopologyOperationScope<TopologyReader>,
   master: NodeSnapshot,
   endPosition: StreamPosition,
-  forks: readonly StreamFork[],
+  divergencePoints: readonly DivergencePoint[],
 ): NodeWithSharedHistory[] {
   return dataNodes(topology)
     .flatMap((node) => {
       const position = node.id === master.id ? undefined : streamPositionOf(node);
-      const offset = position && lastSharedOffset(endPosition, position, forks);
-      return offset === undefined ? [] : [{ node, offset }];
+      const offset = position && lastSharedOffset(endPosition, position, divergencePoints);
+      return offset === undefined ? [] : [{ node, lastSharedOffset: offset }];
     })
-    .sort((a, b) => a.offset - b.offset);
+    .sort((a, b) => a.lastSharedOffset - b.lastSharedOffset);
 }
 
 const serverTime = (info: InfoFields): number => Number(info.get('server_time_usec')) / 1000;
@@ -171,7 +178,7 @@ async function resolveKeys(
   { writesWithUnknownKeys }: ReplicatedWriteCollector,
 ): Promise<void> {
   const commands = writesWithUnknownKeys.map(({ args }) => ['COMMAND', 'GETKEYS', ...args.map(bytesOf)]);
-  const replies = await connection.batchBytes(commands, timeLimits.slowReply);
+  const replies = await connection.runAllSettledAsBytes(commands, timeLimits.slowReply);
   // A command without keys gets an error.
   for (const [i, { write }] of writesWithUnknownKeys.entries())
     write.keys = asArray(replies[i]).flatMap((key) => (Buffer.isBuffer(key) ? key.toString('latin1') : []));
@@ -179,7 +186,7 @@ async function resolveKeys(
 
 /** The deletions of keys that the other node lacks too. Nothing is lost with them, whether they are expiries or not. */
 async function findDeletionsMissingOn(
-  { monitor }: Task<RedisServerAccess>,
+  { monitor }: TopologyOperationScope<RedisServerAccess>,
   otherNode: NodeSnapshot,
   deletions: readonly ReplicatedWrite[],
 ): Promise<Set<ReplicatedWrite>> {
@@ -189,7 +196,7 @@ async function findDeletionsMissingOn(
     if (database === undefined) continue;
     const commands = deletionsInDatabase.map(({ keys }) => ['EXISTS', ...keys.map(bytesOf)]);
     // Only a cluster knows READONLY. Its error elsewhere does no harm.
-    const replies = await connection.batchBytes(
+    const replies = await connection.runAllSettledAsBytes(
       [['READONLY'], ['SELECT', String(database)], ...commands],
       timeLimits.slowReply,
     );

@@ -44,9 +44,9 @@ export function suggestedBackupName(baseName: string, backups: readonly Backup[]
 }
 
 /** Snapshot files in a volume: those of a backup, or imported ones. */
-export interface SnapshotFiles extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
+export interface RestorableFiles extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
   /** Set for imported files: whether the user named each of them, or they were found in a folder. */
-  readonly importedAs?: 'named' | 'found';
+  readonly importPathKind?: 'named' | 'found';
 }
 
 /** The snapshot file that a server loads by default. */
@@ -56,7 +56,7 @@ export const DUMP_FILE = 'dump.rdb';
 export const APPEND_ONLY_FILE = 'appendonly.aof';
 
 /** Hidden files do not count: macOS puts a `._dump.rdb` beside a file on some drives. */
-export const isRdbName = (name: string): boolean => /^[^.].*\.rdb$/i.test(name);
+export const isRdbFileName = (name: string): boolean => /^[^.].*\.rdb$/i.test(name);
 
 /** A folder name that is valid on every platform. The suffix also avoids names that Windows reserves, such as `aux`. */
 export const backupExportFolderName = ({ name }: Pick<Backup, 'name'>): string =>
@@ -78,7 +78,7 @@ export const backupShardPath = ({ file }: Pick<BackupShard, 'file'>, index: numb
 export const backupVolumeName = ({ id, topology }: Pick<Backup, 'id' | 'topology'>) =>
   `${topology.name.replace(/[^a-zA-Z0-9_.-]/g, '-')}-saved-${id.slice(0, 8)}`;
 
-export const totalBackupKeys = ({ shards }: SnapshotFiles) =>
+export const totalBackupKeys = ({ shards }: RestorableFiles) =>
   shards.reduce((sum, shard) => sum + shard.keys, 0);
 
 export const totalBackupBytes = ({ shards }: Backup) => shards.reduce((sum, shard) => sum + shard.bytes, 0);

@@ -4,10 +4,10 @@ import { writeContainerFiles } from '../../core/docker/files/files';
 import { hasVolume } from '../../core/docker/volumes/volumes';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { BACKUP_MOUNT_DIR, backupShardFolder, backupVolumeName, type SnapshotFiles } from './backup-layout';
+import { BACKUP_MOUNT_DIR, backupShardFolder, backupVolumeName, type RestorableFiles } from './backup-layout';
 
 /** Does nothing until its input closes. */
-export const IDLE_SCRIPT = 'exec cat > /dev/null';
+export const WAIT_FOR_EOF_SCRIPT = 'exec cat > /dev/null';
 
 interface BackupMount {
   /** Any image with a shell. */
@@ -36,7 +36,7 @@ export async function withBackupVolume<T>(
   }));
   const helper = await startHelperContainer(
     engine,
-    { image, script: IDLE_SCRIPT, volume: { name: volume, target: BACKUP_MOUNT_DIR, readOnly } },
+    { image, script: WAIT_FOR_EOF_SCRIPT, volume: { name: volume, target: BACKUP_MOUNT_DIR, readOnly } },
     readOnly ? undefined : (id) => writeContainerFiles(engine, id, BACKUP_MOUNT_DIR, [], { folders, signal }),
     signal,
   );
@@ -48,7 +48,7 @@ export async function withBackupVolume<T>(
 }
 
 /** Mounting a volume that is gone would create an empty one. @throws Failure */
-export async function assertBackupVolumeExists(engine: Engine, backup: SnapshotFiles): Promise<void> {
+export async function assertBackupVolumeExists(engine: Engine, backup: RestorableFiles): Promise<void> {
   if (!(await hasVolume(engine, backupVolumeName(backup))))
     throw new Failure(text('This backup no longer exists.'));
 }

@@ -11,7 +11,7 @@ import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { waitForLoadedTopology } from '../loaded-topology';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { outcomeWithRemarks } from '../operations/activity-entry';
 import { runOperation } from '../run-operation';
 import { totalBackupBytes, totalBackupKeys, withSafetyBackupNote } from './backup-layout';
@@ -33,14 +33,14 @@ export async function backUpTopology(
   assertActionPossible(
     await waitForLoadedTopology(
       app,
-      await app.forEngineHosting(topology.id).monitor.query(topology.id),
+      await app.contextForEngineOf(topology.id).monitor.queryNodesOrThrow(topology.id),
       'backUp',
       operation,
     ),
     'backUp',
   );
   const doing = text('Backing up the data of {0}', topology.name);
-  const operationOptions = { progressTitle: doing, effects: {}, leavesNoUserChanges: true };
+  const operationOptions = { progressTitle: doing, intendedEffects: {}, leavesNoUserChanges: true };
   const backup = await runOperation(app, topology, operationOptions, operation, async (context) =>
     createBackup(
       { monitor: app.monitor, operation: context },
@@ -59,9 +59,9 @@ export async function backUpTopology(
 /** The result of a restore or an import. */
 export interface RestoreResult {
   /** The result, in a sentence or more. */
-  readonly what: Text;
+  readonly summary: Text;
   /** The name of the backup that has the previous data; undefined if none was kept. */
-  readonly safetyBackup?: string | undefined;
+  readonly safetyBackupName?: string | undefined;
 }
 
 /** Replaces a topology's data with a backup, and keeps the previous data as another. @throws Failure, Cancelled */
@@ -72,7 +72,10 @@ export async function restoreTopology(
   operation: OperationContext,
 ): Promise<RestoreResult> {
   const restored = await restoreInto(app, backup, topology, operation, false);
-  return { what: reportRestore(app, topology.id, backup, restored), safetyBackup: restored.safetyBackup };
+  return {
+    summary: reportRestore(app, topology.id, backup, restored),
+    safetyBackupName: restored.safetyBackupName,
+  };
 }
 
 const restoreInto = (
@@ -85,10 +88,13 @@ const restoreInto = (
   runOperation(
     app,
     topology,
-    { progressTitle: text('Restoring data into {0}', topology.name), effects: dataLoadEffects(topology) },
+    {
+      progressTitle: text('Restoring data into {0}', topology.name),
+      intendedEffects: dataLoadEffects(topology),
+    },
     operation,
     async (context) => {
-      assertBackupCanReplaceData(backup, await app.monitor.query(topology.id));
+      assertBackupCanReplaceData(backup, await app.monitor.queryNodesOrThrow(topology.id));
       const keepsSafetyBackup = !isNewTopology && isPermanentTopology(app, topology.id);
       return restoreBackup(
         { monitor: app.monitor, operation: { ...context, keepsSafetyBackup } },
@@ -103,7 +109,7 @@ const restoreInto = (
  * within the operation, which adopts what runs have left.
  */
 const isPermanentTopology = ({ monitor }: Application, topologyId: string): boolean =>
-  monitor.store.get(topologyId)?.temporary === undefined;
+  monitor.store.get(topologyId)?.temporaryState === undefined;
 
 /**
  * Restores a backup into a new topology like the one it was taken from. @throws Failure, Cancelled; nothing is left
@@ -114,25 +120,25 @@ export async function restoreAsNewTopology(
   backup: Backup,
   name: string,
   operation: OperationContext,
-): Promise<{ readonly id: string; readonly what: Text }> {
+): Promise<{ readonly id: string; readonly summary: Text }> {
   const { monitor } = app;
   const { id, restored } = await createTopologyFromBackup({ monitor, operation }, backup, name, (createdId) =>
     restoreInto(app, backup, requireTopologyExists(monitor.store.get(createdId)), operation, true),
   );
   await waitForPublishedPortsOrNotify(app, id, operation);
-  return { id, what: reportRestore(app, id, backup, restored) };
+  return { id, summary: reportRestore(app, id, backup, restored) };
 }
 
 function reportRestore(app: Application, id: string, backup: Backup, restored: RestoreOutcome): Text {
-  const keys = formatCount(restored.keys);
+  const keys = formatCount(restored.keyCount);
   const what =
-    restored.expired === 0
+    restored.expiredCount === 0
       ? text('Restored "{0}": {1} keys', backup.name, keys)
       : text(
           'Restored "{0}": {1} keys; {2} more had expired in the meantime',
           backup.name,
           keys,
-          formatCount(restored.expired),
+          formatCount(restored.expiredCount),
         );
   return reportResult(app, id, what, {
     ...restored,
@@ -145,7 +151,7 @@ function reportResult(
   { activity }: Application,
   id: string,
   summary: Text,
-  { remarks = [], safetyBackup }: RestoreOutcome,
+  { remarks = [], safetyBackupName: safetyBackup }: RestoreOutcome,
 ): Text {
   const outcome = outcomeWithRemarks(summary)(remarks);
   const what = withSafetyBackupNote(outcome, safetyBackup);
@@ -172,7 +178,7 @@ export async function importIntoTopology(
   const importOutcome = await runOperation(
     app,
     topology,
-    { progressTitle: doing, effects: dataLoadEffects(topology) },
+    { progressTitle: doing, intendedEffects: dataLoadEffects(topology) },
     operation,
     async (context) =>
       (seed?.mayRecreateTopology &&
@@ -190,26 +196,31 @@ export async function importIntoTopology(
       ),
   );
   const names = joinNames(data.sources);
-  const keys = formatCount(importOutcome.keys);
+  const keys = formatCount(importOutcome.keyCount);
   const what =
-    importOutcome.expired === 0
+    importOutcome.expiredCount === 0
       ? text('Imported {0}: {1} keys', names, keys)
-      : text('Imported {0}: {1} keys; {2} more had expired', names, keys, formatCount(importOutcome.expired));
+      : text(
+          'Imported {0}: {1} keys; {2} more had expired',
+          names,
+          keys,
+          formatCount(importOutcome.expiredCount),
+        );
   return {
-    what: reportResult(app, topology.id, what, importOutcome),
-    safetyBackup: importOutcome.safetyBackup,
+    summary: reportResult(app, topology.id, what, importOutcome),
+    safetyBackupName: importOutcome.safetyBackupName,
   };
 }
 
 /** Deletes backups, and the remains of interrupted ones. @throws Failure */
 export async function deleteBackups(
-  { monitor, operation }: Work<EngineMonitor>,
+  { monitor, operation }: OperationScope<EngineMonitor>,
   backups: readonly Pick<Backup, 'id' | 'name'>[],
 ): Promise<void> {
   const engine = await monitor.connect();
   try {
     for (const { id, name } of backups) {
-      operation.step(text('Deleting the backup {0}', name));
+      operation.reportStep(text('Deleting the backup {0}', name));
       await deleteBackup(engine, id);
     }
   } finally {

@@ -10,7 +10,7 @@ import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { generatePassword } from '../create/new-secrets';
-import { hasRejectedSnapshot, snapshotLoadFailure } from '../nodes/load-failure';
+import { hasRejectedRdb, rdbLoadFailure } from '../nodes/load-failure';
 import { readServerVersion } from '../servers/inspect-image';
 import { startTemporaryServer } from '../servers/temporary-server';
 import { DUMP_FILE } from './backup-layout';
@@ -29,7 +29,7 @@ const LARGE_FILE_BYTES = 100 * 1024 * 1024;
  * judges that: only it knows which versions, types and opcodes it can read.
  * @throws Failure, Cancelled
  */
-export async function assertSnapshotHeadsLoadable(
+export async function assertRdbHeadsLoadable(
   engine: Engine,
   masters: readonly NodeSnapshot[],
   sources: readonly ImportSource[],
@@ -38,7 +38,7 @@ export async function assertSnapshotHeadsLoadable(
   for (const { name, parts, bytes } of sources) {
     const [file] = parts;
     // A frame that is cut off does not decode to a beginning of its content.
-    if (file?.content !== 'snapshot' || file.hasValkeyCompression) continue;
+    if (file?.contentKind !== 'snapshot' || file.hasValkeyCompression) continue;
     // A read error is ignored here: the file is read again as a whole, which reports it.
     const head = Buffer.from(await readFileStart(file, TRIAL_HEAD_BYTES).catch(() => ''), 'latin1');
     if (head.length < TRIAL_HEAD_BYTES) continue;
@@ -55,8 +55,8 @@ export async function assertSnapshotHeadsLoadable(
 }
 
 /** Whether a snapshot says that a server's own product wrote it, in the same or an older version. */
-function supportsWriterVersion({ answer }: NodeSnapshot, head: Buffer): boolean {
-  const server = answer.kind === 'data' ? serverVersionOf(answer.server) : undefined;
+function supportsWriterVersion({ pollResult }: NodeSnapshot, head: Buffer): boolean {
+  const server = pollResult.kind === 'data' ? serverVersionOf(pollResult.server) : undefined;
   if (!server) return false;
   const version = readRdbAuxField(head.subarray(0, RDB_VERSION_HEADER_BYTES), `${server.product}-ver`);
   const writerVersion =
@@ -78,10 +78,10 @@ async function tryLoadingHead(
   const options = {
     name,
     image,
-    setup: 'cd /',
+    setupScript: 'cd /',
     command: `${product}-server /beginning.conf`,
     waitMessage: text('Loading the backup of {0}', name),
-    fill: (id: string, port: number) => {
+    copyFilesInto: (id: string, port: number) => {
       const conf = `port ${port}\nrequirepass ${password}\ndatabases 1024\nsave ""\n`;
       const files = [
         { ...filePermissions, path: 'beginning.conf', content: conf },
@@ -89,16 +89,16 @@ async function tryLoadingHead(
       ];
       return writeContainerFiles(engine, id, '/', files, { signal });
     },
-    login: async () => ({ password }),
-    failure: (output: string) => {
-      const failure = snapshotLoadFailure(name, image, output);
+    readLogin: async () => ({ password }),
+    startFailureFrom: (output: string) => {
+      const failure = rdbLoadFailure(name, image, output);
       // Any other complaint may be about the cut, or about a module that this server was not given.
-      if (!hasRejectedSnapshot(output)) truncationFailure = failure;
+      if (!hasRejectedRdb(output)) truncationFailure = failure;
       return failure;
     },
   };
   try {
-    await (await startTemporaryServer(engine, options, signal)).end();
+    await (await startTemporaryServer(engine, options, signal)).stopAndRemove();
   } catch (error) {
     if (error !== truncationFailure) throw error;
   }

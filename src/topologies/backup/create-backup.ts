@@ -39,21 +39,21 @@ import { LABEL } from '../../core/stored/labels';
 import { createUnreplicatedWritesFile } from '../../core/stored/write-list-file';
 import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import {
-  assertNoNewerSnapshot,
+  assertNoNewerRdbSave,
   type DumpFileLocation,
+  type RdbSaveServer,
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
   retryFailedSave,
-  type SnapshotServer,
-  startSimultaneousSnapshots,
-  waitForSnapshot,
+  startSimultaneousBgsaves,
+  waitForBgsave,
   waitUntilNotSaving,
 } from '../data-files/consistent-save';
 import { intendedSpec } from '../export/current-spec';
 import { openDedicatedConnection } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Task, Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
   BACKUP_MOUNT_DIR,
@@ -77,20 +77,20 @@ import { findUnownedSlotsWithKeys } from './restore/overlap';
  * @throws Failure, Cancelled
  */
 export async function createBackup(
-  work: Work,
+  scope: OperationScope,
   topologyId: string,
   name: string,
   sources?: BackupSources,
 ): Promise<Backup> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  const takenNames = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
+  const takenNames = (await listBackups(engine, operation.signal)).completed.map((backup) => backup.name);
   const problem = backupNameProblem(name, takenNames);
   if (problem) throw new Failure(text('The backup was not created'), { next: problem });
   const masters = sources ?? (await findDataMasters(monitor, topologyId));
   const id = randomUUID();
   try {
-    const shards = await copyDumpFiles(work, engine, masters, { id, name: name.trim() });
+    const shards = await copyDumpFiles(scope, engine, masters, { id, name: name.trim() });
     const unreplicatedWrites =
       sources?.unreplicatedWrites && summarizeUnreplicatedWrites(sources.unreplicatedWrites);
     const backup = toBackupRecord(masters, {
@@ -108,7 +108,7 @@ export async function createBackup(
     );
     return backup;
   } catch (error) {
-    operation.step(text('Removing the incomplete backup'));
+    operation.reportStep(text('Removing the incomplete backup'));
     await tryDeleteBackup(monitor, engine, { id, name });
     for (const master of sources?.temporaryServer ? [] : masters.masters)
       if (await stillRefusesWrites(monitor, master))
@@ -129,7 +129,7 @@ export async function createBackup(
  * @throws Failure, Cancelled
  */
 export async function backUpNode(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   node: NodeSnapshot,
   {
     temporaryServer,
@@ -137,7 +137,7 @@ export async function backUpNode(
     unreplicatedWrites,
   }: Pick<BackupSources, 'temporaryServer' | 'areWritesPaused' | 'unreplicatedWrites'> = {},
 ): Promise<Backup> {
-  const { saved: existingBackups } = await listBackups(await monitor.connect(), operation.signal);
+  const { completed: existingBackups } = await listBackups(await monitor.connect(), operation.signal);
   const name = safetyBackupName(node.name, monitor.now(), existingBackups);
   const source = temporaryServer
     ? { ...node, container: { ...requireContainer(node), id: temporaryServer.containerId } }
@@ -187,8 +187,9 @@ function toBackupRecord(
   { topology, masters }: TopologyWithMasters,
   fields: Pick<Backup, 'id' | 'name' | 'at' | 'shards' | 'ownWrites'>,
 ): Backup {
-  const answer = masters[0]?.answer;
-  const server = answer?.kind === 'data' ? `${answer.server.product} ${answer.server.version}` : '';
+  const pollResult = masters[0]?.pollResult;
+  const server =
+    pollResult?.kind === 'data' ? `${pollResult.server.product} ${pollResult.server.version}` : '';
   const { id, name, shape } = topology;
   const spec = topology.spec && intendedSpec(topology);
   const clusterShards = Math.max(0, ...topology.nodes.map(countSlotOwners)) || undefined;
@@ -204,14 +205,14 @@ const countSlotOwners = (node: NodeSnapshot): number =>
  * @throws Failure, Cancelled; the caller removes the volume
  */
 async function copyDumpFiles(
-  { monitor, operation }: Work<RedisServerAccess>,
+  { monitor, operation }: OperationScope<RedisServerAccess>,
   engine: Engine,
   { topology, masters, temporaryServer, areWritesPaused, unreplicatedWrites, connect }: BackupSources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
 ): Promise<BackupShard[]> {
   const { signal } = operation;
   const savingMasters = masters.map(
-    (node): SnapshotServer => ({
+    (node): RdbSaveServer => ({
       name: node.name,
       connection: temporaryServer?.connection ?? connect?.(node) ?? openDedicatedConnection(monitor, node),
       needsNoPause: areWritesPaused || observedRole(node) === 'replica',
@@ -222,7 +223,7 @@ async function copyDumpFiles(
   let keepsDumpFile = masters.map(() => topology.origin === 'discovered');
   try {
     files = await Promise.all(savingMasters.map(readDumpFileLocation));
-    operation.step(text('Taking a consistent snapshot on {0} masters', masters.length));
+    operation.reportStep(text('Taking a consistent snapshot on {0} masters', masters.length));
     if (topology.origin === 'discovered') {
       // The user may be saving one right now.
       await Promise.all(savingMasters.map((savingMaster) => waitUntilNotSaving(savingMaster, signal)));
@@ -237,20 +238,20 @@ async function copyDumpFiles(
     const foreignSlotsByMaster = await Promise.all(
       masters.map((node) => (masters.length > 1 ? findUnownedSlotsWithKeys(monitor, node) : [])),
     );
-    const { savedKeyCounts, pausedMs } = await startSimultaneousSnapshots(savingMasters, monitor.log, signal);
+    const { savedKeyCounts, pausedMs } = await startSimultaneousBgsaves(savingMasters, monitor.log, signal);
     monitor.log.info(`${topology.name}: writes were paused for ${Math.round(pausedMs)} ms`);
-    operation.step(text('Waiting for the snapshots to be written'));
-    const writeTimes = savingMasters.map((savingMaster) => waitForSnapshot(savingMaster, signal));
+    operation.reportStep(text('Waiting for the snapshots to be written'));
+    const writeTimes = savingMasters.map((savingMaster) => waitForBgsave(savingMaster, signal));
     const copyShard = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
       const writtenAt = await requireTopologyExists(writeTimes[i]);
       const file = requireTopologyExists(files[i]);
       const sourceContainerId = requireContainer(master).id;
       const path = `${file.folder}/${file.file}`;
       const bytes = await readFileSize(engine, sourceContainerId, path, signal);
-      operation.step(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
+      operation.reportStep(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
       const destination = { container: helperId, folder: `${BACKUP_MOUNT_DIR}/${backupShardFolder(i)}` };
       await copyBetweenContainers(engine, { container: sourceContainerId, path }, destination, signal);
-      await assertNoNewerSnapshot(requireTopologyExists(savingMasters[i]), writtenAt);
+      await assertNoNewerRdbSave(requireTopologyExists(savingMasters[i]), writtenAt);
       // A server's own name for the file may have characters that a backup's record does not allow.
       if (file.file !== DUMP_FILE)
         await execInContainer(engine, helperId, [
@@ -258,7 +259,7 @@ async function copyDumpFiles(
           backupShardPath(file, i),
           backupShardPath({ file: DUMP_FILE }, i),
         ]);
-      const limit = master.answer.kind === 'data' ? master.answer.server.maxMemory : undefined;
+      const limit = master.pollResult.kind === 'data' ? master.pollResult.server.maxMemory : undefined;
       const foreignSlots = foreignSlotsByMaster[i] ?? [];
       const slots = masters.length === 1 ? slotsOfShard(master) : [];
       return {
@@ -273,8 +274,8 @@ async function copyDumpFiles(
     };
     /** Checks that the copies are intact. */
     const verifyCopies = async (helperId: string, image: string, shards: BackupShard[]): Promise<void> => {
-      operation.step(text('Reading back {0}', name));
-      const rdbCheckResults = await settleAll(
+      operation.reportStep(text('Reading back {0}', name));
+      const rdbCheckResults = await awaitAllThenThrow(
         shards.map((shard, i) => passesRdbCheck(engine, helperId, shard, i, signal)),
       );
       if (rdbCheckResults.every(Boolean)) return;
@@ -300,7 +301,7 @@ async function copyDumpFiles(
         { image, volume, newShardCount: masters.length },
         signal,
         async (helperId) => {
-          const shards = await settleAll(masters.map((master, i) => copyShard(helperId, master, i)));
+          const shards = await awaitAllThenThrow(masters.map((master, i) => copyShard(helperId, master, i)));
           if (unreplicatedWrites)
             await writeContainerFiles(
               engine,
@@ -316,7 +317,7 @@ async function copyDumpFiles(
     };
     // The volume is prepared while the servers write. If both fail, the server's failure is the one to report.
     const storedShards = storeInVolume();
-    await settleAll<unknown>([...writeTimes, storedShards]);
+    await awaitAllThenThrow<unknown>([...writeTimes, storedShards]);
     throwIfCancelled(signal);
     return await storedShards;
   } finally {

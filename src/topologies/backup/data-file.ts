@@ -25,7 +25,7 @@ export interface LocalDataFile {
   readonly isGzipped: boolean;
   /** It begins with a snapshot that Valkey has compressed as a whole. That stays so, and the server verifies it. */
   readonly hasValkeyCompression: boolean;
-  readonly content: DataFileKind;
+  readonly contentKind: DataFileKind;
 }
 
 /** The version is the first field of a snapshot. */
@@ -49,15 +49,15 @@ export async function inspectDataFile(path: string): Promise<LocalDataFile> {
     bytes: stats.size,
     isGzipped: false,
     hasValkeyCompression: false,
-    content: 'other',
+    contentKind: 'other',
   };
   if (!stats.isFile()) return uncompressedFile;
   const rawHeader = await readFileStart(uncompressedFile, HEADER_BYTES);
   const file = { ...uncompressedFile, isGzipped: rawHeader.startsWith('\x1f\x8b') };
   const header = file.isGzipped ? await readFileStart(file, HEADER_BYTES) : rawHeader;
   if (hasCompressionEnvelope(Buffer.from(header, 'latin1')))
-    return { ...file, hasValkeyCompression: true, content: 'snapshot' };
-  return { ...file, content: KIND_BY_HEADER.find(([pattern]) => pattern.test(header))?.[1] ?? 'other' };
+    return { ...file, hasValkeyCompression: true, contentKind: 'snapshot' };
+  return { ...file, contentKind: KIND_BY_HEADER.find(([pattern]) => pattern.test(header))?.[1] ?? 'other' };
 }
 
 /** A file's uncompressed content. What is appended after it was inspected is left out. */
@@ -106,7 +106,7 @@ export async function measureDataFile(
   // The file is then taken for an append-only file, which does no harm: a snapshot is valid as one.
   return {
     bytes,
-    isSnapshot: file.content === 'snapshot' && SNAPSHOT_END.test(tail) && !tail.endsWith('\r\n'),
+    isSnapshot: file.contentKind === 'snapshot' && SNAPSHOT_END.test(tail) && !tail.endsWith('\r\n'),
     hasChecksum: /[^\0]/.test(SNAPSHOT_END.exec(tail)?.[1] ?? ''),
   };
 }

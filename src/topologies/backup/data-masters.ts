@@ -32,7 +32,7 @@ export async function findDataMasters(
     throw new Failure(text('Slots of {0} are being migrated', topology.name), {
       next: text('If the migration was interrupted, finish it with {0}.', userActionTitle('repair')),
       remedies: ['finishMigration'],
-      about: topology.id,
+      remedyTargetId: topology.id,
     });
   const slotOwningMasters =
     topology.shape === 'cluster' ? masters.filter((m) => claimedSlotsOf(m).length > 0) : masters;
@@ -53,7 +53,7 @@ export async function findMastersHoldingKeys(
   monitor: TopologyReader,
   topologyId: string,
 ): Promise<TopologyWithMasters> {
-  const topology = await queryUntilMastersAnswer(monitor, topologyId);
+  const topology = await queryUntilMastersReply(monitor, topologyId);
   const { shards } = topologyStructure(topology);
   const missingMasterFailure = (what: Text): Failure =>
     new Failure(what, {
@@ -65,8 +65,8 @@ export async function findMastersHoldingKeys(
     throw missingMasterFailure(
       text('{0} has no responding master', masterlessShard?.replicas[0]?.name ?? topology.name),
     );
-  if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0)
-    throw missingMasterFailure(describeMissingParts(topology.name, topology.missing));
+  if (topology.missingParts && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0)
+    throw missingMasterFailure(describeMissingParts(topology.name, topology.missingParts));
   const masters = shards.flatMap(({ master }) => master ?? []);
   const mastersWithKeys = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
   if (topology.shape !== 'cluster' && mastersWithKeys.length > 1)
@@ -81,20 +81,22 @@ export async function findMastersHoldingKeys(
 }
 
 /** Asks up to three times: on a busy machine a server may respond too late once. */
-async function queryUntilMastersAnswer(
+async function queryUntilMastersReply(
   monitor: TopologyReader,
   topologyId: string,
 ): Promise<TopologySnapshot> {
-  await monitor.relist();
+  await monitor.relistTopologies();
   for (let attempt = 1; ; attempt++) {
     const topology = requireTopologyExists(await monitor.queryNodes(topologyId));
-    const allAnswer = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
-    if (allAnswer || attempt === MAX_QUERY_ATTEMPTS) return topology;
+    const haveAllReplied = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
+    if (haveAllReplied || attempt === MAX_QUERY_ATTEMPTS) return topology;
   }
 }
 
-const releaseOf = ({ answer }: NodeSnapshot): string =>
-  answer.kind === 'data' ? `${withoutPatchNumber(answer.server.version)} ${answer.server.product}` : '';
+const releaseOf = ({ pollResult }: NodeSnapshot): string =>
+  pollResult.kind === 'data'
+    ? `${withoutPatchNumber(pollResult.server.version)} ${pollResult.server.product}`
+    : '';
 
 /** Whether masters run different releases, as after an interrupted upgrade. */
 export const haveMixedReleases = (masters: readonly NodeSnapshot[]): boolean =>

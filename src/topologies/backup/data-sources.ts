@@ -82,13 +82,14 @@ const sourceOf = (path: string, parts: readonly LocalDataFile[]): ImportSource =
   bytes: sum(parts.map(({ bytes }) => bytes)),
 });
 
-const holdsData = ({ content }: LocalDataFile): boolean => content === 'snapshot' || content === 'commands';
+const holdsData = ({ contentKind: content }: LocalDataFile): boolean =>
+  content === 'snapshot' || content === 'commands';
 
 const nameWithoutGz = ({ path }: LocalDataFile): string => basename(path).replace(/\.gz$/i, '');
 
 function toDataSource(file: LocalDataFile): ImportSource {
   if (holdsData(file)) return sourceOf(file.path, [file]);
-  if (file.content === 'archive')
+  if (file.contentKind === 'archive')
     throw new Failure(text('{0} is an archive', file.path), {
       next: text('Unpack it, then choose its folder.'),
     });
@@ -107,7 +108,7 @@ async function findDataInFile(path: string): Promise<ImportData> {
     areShardsGuessed: false,
     remarks,
   });
-  if (file.content === 'manifest') return singleSource(await sourceFromManifest(file));
+  if (file.contentKind === 'manifest') return singleSource(await sourceFromManifest(file));
   const manifests = AOF_PART_PATTERN.test(nameWithoutGz(file)) ? await manifestsIn(dirname(path)) : [];
   for (const aofSource of await Promise.all(manifests.map(sourceFromManifest))) {
     if (!aofSource.parts.some((part) => part.path === path)) continue;
@@ -190,7 +191,7 @@ async function foldersIn(folder: string): Promise<string[]> {
 async function manifestsIn(folder: string): Promise<LocalDataFile[]> {
   const files = await filesIn(folder);
   const manifests = files.filter(
-    (file) => file.content === 'manifest' && nameWithoutGz(file).endsWith('.manifest'),
+    (file) => file.contentKind === 'manifest' && nameWithoutGz(file).endsWith('.manifest'),
   );
   if (manifests.length > 1)
     throw new Failure(text('{0} has more than one manifest', folder), { next: text('Choose one of them.') });
@@ -315,7 +316,9 @@ async function readDataSettings([file, ...others]: readonly LocalDataFile[]): Pr
 
 /** The default image, unless a newer Redis wrote one of the snapshots: a server cannot load a newer format than its own. */
 export async function imageForImportSources(sources: readonly ImportSource[]): Promise<string> {
-  const snapshots = sources.flatMap(({ parts }) => parts).filter(({ content }) => content === 'snapshot');
+  const snapshots = sources
+    .flatMap(({ parts }) => parts)
+    .filter(({ contentKind: content }) => content === 'snapshot');
   const headers = await Promise.all(snapshots.map((file) => readFileStart(file, RDB_VERSION_HEADER_BYTES)));
   const [newest] = headers
     .flatMap((header) => readRdbAuxField(Buffer.from(header, 'latin1'), 'redis-ver') ?? [])

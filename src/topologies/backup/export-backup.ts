@@ -12,9 +12,15 @@ import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { ensureImage } from '../servers/inspect-image';
-import { backupShardPath, backupVolumeName, DUMP_FILE, isRdbName, totalBackupBytes } from './backup-layout';
+import {
+  backupShardPath,
+  backupVolumeName,
+  DUMP_FILE,
+  isRdbFileName,
+  totalBackupBytes,
+} from './backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from './backup-volume';
 import { createCopyProgressReporter } from './restore/progress';
 import { singleShardBackupWarnings } from './single-shard-backup';
@@ -26,7 +32,7 @@ import { singleShardBackupWarnings } from './single-shard-backup';
  * @throws Failure, Cancelled
  */
 export async function exportBackup(
-  { monitor, operation }: Work<EngineAccess>,
+  { monitor, operation }: OperationScope<EngineAccess>,
   backup: Backup,
   folder: string,
 ): Promise<{ readonly files: readonly string[]; readonly what: Text }> {
@@ -65,7 +71,7 @@ export async function exportBackup(
 
 /** Files with other names are in the way too, because importing the folder would take them for shards. */
 async function assertNoRdbFiles(folder: string): Promise<void> {
-  const name = (await readdir(folder)).find(isRdbName);
+  const name = (await readdir(folder)).find(isRdbFileName);
   if (name)
     throw new Failure(text('{0} already contains {1}', folder, name), {
       next: text('Choose a folder without RDB files.'),
@@ -88,7 +94,7 @@ async function downloadShards(
       const source = backupShardPath(shard, i);
       const path = join(folder, name);
       await downloadFile(engine, id, source, signal, (content) => writeFile(path, withProgress(content)));
-      operation.step(text('Reading back {0}', name));
+      operation.reportStep(text('Reading back {0}', name));
       const hash = createHash('sha256');
       const file = createReadStream(path, { signal });
       for await (const chunk of file) hash.update(chunk);

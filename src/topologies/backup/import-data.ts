@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { Engine } from '../../core/docker/engine';
 import { uploadFile } from '../../core/docker/files/file-streams';
 import { createVolume } from '../../core/docker/volumes/volumes';
-import { takeWorkLease } from '../../core/locks/work-lease';
+import { takeOperationLease } from '../../core/locks/operation-lease';
 import type { BackupShard } from '../../core/model/backup';
 import { causeOptionsOf, Failure, throwIfCancelled } from '../../core/model/failure';
 import { serverSupports } from '../../core/model/images/server-capabilities';
@@ -14,22 +14,22 @@ import { text } from '../../core/model/text';
 import { backupFilesLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
 import { sum } from '../nodes/keyspace';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import {
   APPEND_ONLY_FILE,
   backupShardPath,
   backupVolumeName,
   DUMP_FILE,
-  type SnapshotFiles,
+  type RestorableFiles,
 } from './backup-layout';
 import { withBackupVolume } from './backup-volume';
-import { assertSnapshotHeadsLoadable } from './check-snapshot-heads';
+import { assertRdbHeadsLoadable } from './check-snapshot-heads';
 import { tryDeleteBackup } from './create-backup';
 import { measureDataFile, readDataChunks } from './data-file';
 import { findDataMasters, oldestOrNewestMasterImage } from './data-masters';
 import type { ImportData, ImportSource } from './data-sources';
 import { createCopyProgressReporter } from './restore/progress';
-import { type RestoreOutcome, type RestoreRequest, restoreBackup } from './restore-backup';
+import { type RestoreOutcome, type RestoreRequestScope, restoreBackup } from './restore-backup';
 
 /**
  * Replaces the data of a topology by that of files. They are copied into a volume and restored like a backup. If this
@@ -37,7 +37,7 @@ import { type RestoreOutcome, type RestoreRequest, restoreBackup } from './resto
  * @throws what {@link restoreBackup} throws
  */
 export async function importData(
-  request: RestoreRequest,
+  request: RestoreRequestScope,
   data: ImportData,
   topologyId: string,
 ): Promise<RestoreOutcome> {
@@ -54,26 +54,32 @@ export async function importData(
  * @throws what `action` throws; Failure, Cancelled
  */
 export async function withFilesUploadedToVolume<T>(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   { sources, areShardsGuessed }: ImportData,
   topologyId: string,
-  action: (upload: SnapshotFiles) => Promise<T>,
+  action: (upload: RestorableFiles) => Promise<T>,
 ): Promise<T> {
   const engine = await monitor.connect();
   const { topology, masters } = await findDataMasters(monitor, topologyId);
   assertCanDecompress(masters, sources);
-  await assertSnapshotHeadsLoadable(engine, masters, sources, operation.signal);
+  await assertRdbHeadsLoadable(engine, masters, sources, operation.signal);
   const shards: BackupShard[] = [];
   for (const source of sources) shards.push(await toBackupShard(source, operation));
   const importedAs = areShardsGuessed ? 'found' : 'named';
-  const upload: SnapshotFiles = { id: randomUUID(), name: joinNames(sources), topology, shards, importedAs };
+  const upload: RestorableFiles = {
+    id: randomUUID(),
+    name: joinNames(sources),
+    topology,
+    shards,
+    importPathKind: importedAs,
+  };
   const volume = backupVolumeName(upload);
   const { signal } = operation;
-  const workLease = await takeWorkLease(engine, topologyId, monitor.log);
+  const operationLease = await takeOperationLease(engine, topologyId, monitor.log);
   try {
     const labels = {
       ...backupFilesLabels(upload.id, upload.name, topology.name),
-      [LABEL.creator]: workLease.creator,
+      [LABEL.creator]: operationLease.creator,
     };
     await createVolume(engine, { name: volume, labels }, signal);
     const mount = {
@@ -97,7 +103,7 @@ export async function withFilesUploadedToVolume<T>(
     return await action(upload);
   } finally {
     await tryDeleteBackup(monitor, engine, upload);
-    await workLease.release();
+    await operationLease.release();
   }
 }
 
@@ -112,10 +118,10 @@ export function assertCanDecompress(
   const compressed = sources.find(({ parts }) =>
     parts.some(({ hasValkeyCompression }) => hasValkeyCompression),
   );
-  for (const { name, answer } of masters) {
-    if (!compressed || answer.kind !== 'data') continue;
-    const { product, version } = answer.server;
-    if (serverSupports(answer.server, 'lz4Snapshots')) continue;
+  for (const { name, pollResult } of masters) {
+    if (!compressed || pollResult.kind !== 'data') continue;
+    const { product, version } = pollResult.server;
+    if (serverSupports(pollResult.server, 'lz4Snapshots')) continue;
     throw new Failure(
       text('{0} is compressed in a way that only Valkey 9.2 or later can load', compressed.name),
       {
@@ -129,7 +135,7 @@ export function assertCanDecompress(
 /** One after another, the parts of an append-only file are what servers before 7.0 wrote, and all servers still load. */
 async function toBackupShard(
   { name, parts }: ImportSource,
-  { signal, step }: OperationContext,
+  { signal, reportStep: step }: OperationContext,
 ): Promise<BackupShard> {
   if (parts.some(({ isGzipped }) => isGzipped)) step(text('Unpacking {0}', name));
   const sizes = await Promise.all(parts.map((part) => measureDataFile(part, signal)));

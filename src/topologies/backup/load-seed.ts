@@ -7,20 +7,20 @@ import { LockLostFailure } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
-import { CreationRestartNeededFailure } from '../create/create-topology';
-import { readDumpFileLocation, waitForSnapshot } from '../data-files/consistent-save';
+import { RecreateTopologyFailure } from '../create/create-topology';
+import { readDumpFileLocation, waitForBgsave } from '../data-files/consistent-save';
 import { queryConfigValue, runInDatabase } from '../nodes/keyspace';
+import type { OperationScope } from '../nodes/operation-scope';
 import { isExpectedError } from '../nodes/server-errors';
-import type { Work } from '../nodes/task';
 import { DUMP_FILE } from './backup-layout';
-import { assertSnapshotHeadsLoadable } from './check-snapshot-heads';
+import { assertRdbHeadsLoadable } from './check-snapshot-heads';
 import { measureDataFile } from './data-file';
 import { findDataMasters } from './data-masters';
 import type { ImportData, ImportSource } from './data-sources';
 import { assertCanDecompress, uploadImportSource } from './import-data';
-import { loadStagedSnapshot, unconfirmedReplicasRemark } from './restore/load-snapshot';
-import { whyMasterCannotLoadSnapshot, whyNodesPreventSnapshotLoading } from './restore/prepare-loading';
-import { openRestoreTarget, type RestoreTargetMaster, type RestoreWork } from './restore/restore-target';
+import { loadStagedRdb, unconfirmedReplicasRemark } from './restore/load-snapshot';
+import { whyMasterCannotLoadRdb, whyNodesPreventRdbLoading } from './restore/prepare-loading';
+import { openRestoreTarget, type RestoreScope, type RestoreTargetMaster } from './restore/restore-target';
 import type { RestoreOutcome } from './restore-backup';
 
 /**
@@ -29,7 +29,7 @@ import type { RestoreOutcome } from './restore-backup';
  *   as with expired keys in a database that the master lacks; Failure, Cancelled
  */
 export async function tryLoadSeedDirectly(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   { sources, remarks }: ImportData,
   topologyId: string,
 ): Promise<RestoreOutcome | undefined> {
@@ -51,18 +51,18 @@ export async function tryLoadSeedDirectly(
       return errorMessage(error);
     };
     const obstacle =
-      whyNodesPreventSnapshotLoading(topology.nodes) ??
-      (await whyMasterCannotLoadSnapshot(monitor, master).catch(messageOrRethrow)) ??
+      whyNodesPreventRdbLoading(topology.nodes) ??
+      (await whyMasterCannotLoadRdb(monitor, master).catch(messageOrRethrow)) ??
       (await whySettingsPreventLoading(monitor, master).catch(messageOrRethrow));
     if (obstacle) return logFallbackToImport(obstacle);
-    await assertSnapshotHeadsLoadable(await monitor.connect(), [master.node], sources, operation.signal);
-    if (file.isGzipped) operation.step(text('Unpacking {0}', source.name));
+    await assertRdbHeadsLoadable(await monitor.connect(), [master.node], sources, operation.signal);
+    if (file.isGzipped) operation.reportStep(text('Unpacking {0}', source.name));
     const { bytes, isSnapshot, hasChecksum } = await measureDataFile(file, operation.signal);
     if (!isSnapshot || !hasChecksum) return logFallbackToImport('it is not a snapshot with a checksum');
 
-    const counts = await loadIntoMaster({ monitor, to: target, operation }, source, bytes).catch(
+    const counts = await loadIntoMaster({ monitor, target, operation }, source, bytes).catch(
       (error: unknown) => {
-        throw new CreationRestartNeededFailure(text('{0} was not restored', source.name), {
+        throw new RecreateTopologyFailure(text('{0} was not restored', source.name), {
           why: messageOrRethrow(error),
           cause: error,
         });
@@ -88,7 +88,7 @@ async function whySettingsPreventLoading(
 }
 
 async function loadIntoMaster(
-  { monitor, to: target, operation }: RestoreWork,
+  { monitor, target, operation }: RestoreScope,
   source: ImportSource,
   bytes: number,
 ): Promise<RestoreOutcome> {
@@ -109,11 +109,11 @@ async function loadIntoMaster(
   );
   try {
     const staged = { master, file, dumpFile, keepsRdbCompression: false };
-    const { counts, replicas, syncedReplicaCount } = await loadStagedSnapshot(
-      { monitor, operation },
-      staged,
-      true,
-    );
+    const {
+      keyCounts: counts,
+      replicaCount: replicas,
+      syncedReplicaCount,
+    } = await loadStagedRdb({ monitor, operation }, staged, true);
     if (!counts) throw new Failure(text('The backup could not be read'), { why: 'the master saved over it' });
     if (syncedReplicaCount < replicas)
       throw new Failure(unconfirmedReplicasRemark(master, syncedReplicaCount, replicas));
@@ -123,7 +123,7 @@ async function loadIntoMaster(
       (replicas === 0 || (await queryConfigValue(master, 'repl-diskless-sync')) !== 'no')
     ) {
       await runInDatabase(master, 0, [['BGSAVE']]);
-      await waitForSnapshot(master, signal);
+      await waitForBgsave(master, signal);
     }
     return counts;
   } finally {

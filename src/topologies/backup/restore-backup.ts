@@ -6,7 +6,7 @@ import {
   writeRestoreRecord,
 } from '../../core/docker/records/restore-records';
 import { listBackups, removeVolume } from '../../core/docker/volumes/volumes';
-import { takeWorkLease } from '../../core/locks/work-lease';
+import { takeOperationLease } from '../../core/locks/operation-lease';
 import type { Backup } from '../../core/model/backup';
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
@@ -20,42 +20,42 @@ import { withFreePortRanges } from '../create/choose-ports';
 import { createTopology } from '../create/create-topology';
 import { generatePassword } from '../create/new-secrets';
 import { sum } from '../nodes/keyspace';
+import type { OperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Work } from '../nodes/task';
 import { removeTopologyResources } from '../removal/remove-topology';
 import { stopTrafficForRestore } from '../traffic/restore-exclusion';
-import { type SnapshotFiles, safetyBackupName, totalBackupKeys } from './backup-layout';
+import { type RestorableFiles, safetyBackupName, totalBackupKeys } from './backup-layout';
 import { createBackup, tryDeleteBackup } from './create-backup';
 import { findDataMasters, haveMixedReleases, oldestOrNewestMasterImage } from './data-masters';
 import { withLoadedBackupServers } from './restore/loaded-server';
 import { type ClientLockoutPlan, planClientLockout, withClientsLockedOut } from './restore/lock-out-clients';
 import { readLoadedModules } from './restore/modules';
 import { type KeyOverlap, removeDuplicateKeys, removeDuplicatesInUnownedSlots } from './restore/overlap';
-import { MIN_SNAPSHOT_LOAD_BYTES } from './restore/prepare-loading';
+import { MIN_RDB_LOAD_BYTES } from './restore/prepare-loading';
 import { findRestoreMemoryProblems, prepareRestore, type RestorePlan } from './restore/prepare-restore';
 import { type ReplaceDataResult, replaceTopologyData } from './restore/replace-data';
-import { openRestoreTarget, type RestoreWork } from './restore/restore-target';
-import { type PendingStagedShards, type StagedShard, withStagedSnapshots } from './restore/stage-snapshots';
+import { openRestoreTarget, type RestoreScope } from './restore/restore-target';
+import { type PendingStagedShards, type StagedShard, withStagedRdbs } from './restore/stage-snapshots';
 
 export interface RestoreOutcome {
-  readonly keys: number;
+  readonly keyCount: number;
   /** Keys that have expired since the backup, and were not restored. */
-  readonly expired: number;
+  readonly expiredCount: number;
   /**
    * Remarks on data that was lost, differs or could not be checked, in whole sentences; undefined if there are none.
    */
   readonly remarks?: readonly Text[];
   /** The name of the backup that has the previous data; undefined if none was kept. */
-  readonly safetyBackup?: string;
+  readonly safetyBackupName?: string;
 }
 
-interface RestoreContext extends OperationContext {
+interface RestoreOperationContext extends OperationContext {
   /** Keeps the backup of the previous data also after a complete restore. A new topology has no data worth keeping. */
   readonly keepsSafetyBackup?: boolean;
 }
 
-export interface RestoreRequest extends Work {
-  readonly operation: RestoreContext;
+export interface RestoreRequestScope extends OperationScope {
+  readonly operation: RestoreOperationContext;
 }
 
 /**
@@ -67,23 +67,23 @@ export interface RestoreRequest extends Work {
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
 export function restoreBackup(
-  { monitor, operation }: RestoreRequest,
-  backup: SnapshotFiles,
+  { monitor, operation }: RestoreRequestScope,
+  backup: RestorableFiles,
   topologyId: string,
-  minSnapshotLoadBytes = MIN_SNAPSHOT_LOAD_BYTES,
+  minSnapshotLoadBytes = MIN_RDB_LOAD_BYTES,
 ): Promise<RestoreOutcome> {
   return withCheckedPlan(
     { monitor, operation },
     backup,
     topologyId,
-    async ({ restore, plan, overlapRemarks, lockout: { nodes } }) => {
+    async ({ restore, plan, overlapRemarks, lockoutPlan: { nodes } }) => {
       await stopTrafficForRestore(
-        restore.to.masterOfKey(Buffer.from(TRAFFIC_SENDER_ID_KEY)).connection,
+        restore.target.masterOfKey(Buffer.from(TRAFFIC_SENDER_ID_KEY)).connection,
         operation,
       );
-      const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
+      const { creator, release } = await takeOperationLease(await monitor.connect(), topologyId, monitor.log);
       const origin = { source: backup.name, creator };
-      const { result: replaced, problems } = await withStagedSnapshots(
+      const { result: replaced, problems } = await withStagedRdbs(
         restore,
         plan,
         minSnapshotLoadBytes,
@@ -97,14 +97,14 @@ export function restoreBackup(
       const remarks = [...overlapRemarks, ...replaced.remarks, ...problems];
       // Imported files come without a number of keys.
       const expiredBeforeLoading = Math.max(
-        totalBackupKeys(backup) - plan.keys,
-        sum(plan.from.map((server) => server.expired)),
+        totalBackupKeys(backup) - plan.keyCount,
+        sum(plan.sourceServers.map((server) => server.expiredCount)),
       );
       return {
-        keys: replaced.keys,
-        expired: expiredBeforeLoading + replaced.expired,
+        keyCount: replaced.keyCount,
+        expiredCount: expiredBeforeLoading + replaced.expiredCount,
         ...(remarks.length > 0 && { remarks }),
-        ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
+        ...(replaced.safetyBackupName !== undefined && { safetyBackupName: replaced.safetyBackupName }),
       };
     },
   );
@@ -112,8 +112,8 @@ export function restoreBackup(
 
 /** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export function assertBackupRestorable(
-  { monitor, operation }: Work,
-  backup: SnapshotFiles,
+  { monitor, operation }: OperationScope,
+  backup: RestorableFiles,
   topologyId: string,
 ): Promise<void> {
   return withCheckedPlan({ monitor, operation }, backup, topologyId, async () => {});
@@ -121,28 +121,28 @@ export function assertBackupRestorable(
 
 /** A restore whose losses the user has accepted, if it has any. */
 interface CheckedRestore {
-  readonly restore: RestoreWork;
+  readonly restore: RestoreScope;
   readonly plan: RestorePlan;
   readonly overlapRemarks: readonly Text[];
-  readonly lockout: ClientLockoutPlan;
+  readonly lockoutPlan: ClientLockoutPlan;
 }
 
 async function withCheckedPlan<T>(
-  { monitor, operation }: Work,
-  backup: SnapshotFiles,
+  { monitor, operation }: OperationScope,
+  backup: RestorableFiles,
   topologyId: string,
   action: (checked: CheckedRestore) => Promise<T>,
 ): Promise<T> {
   const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
   try {
-    operation.step(text('Loading {0}', backup.name));
-    const restore = { monitor, to: target, operation };
+    operation.reportStep(text('Loading {0}', backup.name));
+    const restore = { monitor, target, operation };
     return await withRestorePlan(restore, backup, async (plan, overlaps) => {
       // If the user names a.rdb and b.rdb, they may be meant to be merged.
       // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
       const isRiskyOverlap = ({ hasDifferentValues, hasIdenticalKeySets }: KeyOverlap) =>
-        hasDifferentValues || (backup.importedAs === 'found' && !hasIdenticalKeySets);
-      const riskyOverlapRemarks = overlaps.filter(isRiskyOverlap).map(({ what }) => what);
+        hasDifferentValues || (backup.importPathKind === 'found' && !hasIdenticalKeySets);
+      const riskyOverlapRemarks = overlaps.filter(isRiskyOverlap).map(({ message: what }) => what);
       const memoryProblems = await findRestoreMemoryProblems(restore, plan);
       const defaultAdvice =
         riskyOverlapRemarks.length > 0
@@ -152,8 +152,8 @@ async function withCheckedPlan<T>(
       const lockout = await planClientLockout(monitor, target.topology);
       const losses = [...riskyOverlapRemarks, ...plan.losses, ...lockout.losses];
       assertLossAccepted(operation, [...losses, ...memoryProblems], advice);
-      const overlapRemarks = overlaps.filter((one) => !isRiskyOverlap(one)).map(({ what }) => what);
-      return action({ restore, plan: { ...plan, losses }, overlapRemarks, lockout });
+      const overlapRemarks = overlaps.filter((one) => !isRiskyOverlap(one)).map(({ message: what }) => what);
+      return action({ restore, plan: { ...plan, losses }, overlapRemarks, lockoutPlan: lockout });
     });
   } catch (error) {
     throw wrapServerError(text('{0} was not restored', backup.name), error);
@@ -166,11 +166,11 @@ async function withCheckedPlan<T>(
 
 /** Keeps a backup loaded while `action` runs. Without a backup, the plan leaves the target empty. */
 async function withRestorePlan<T>(
-  restore: RestoreWork,
-  backup: SnapshotFiles | undefined,
+  restore: RestoreScope,
+  backup: RestorableFiles | undefined,
   action: (plan: RestorePlan, overlaps: readonly KeyOverlap[]) => Promise<T>,
 ): Promise<T> {
-  const { masters } = restore.to;
+  const { masters } = restore.target;
   const { signal } = restore.operation;
   const modules = await readLoadedModules(masters[0]);
   if (!backup) return action(await prepareRestore(restore, [], modules, []), []);
@@ -178,7 +178,7 @@ async function withRestorePlan<T>(
   const nodes = masters.map(({ node }) => node);
   const image = await oldestOrNewestMasterImage(engine, nodes, 'oldest');
   return withLoadedBackupServers(engine, { image, modules }, backup, signal, async (loadedServers) => {
-    const { from: sources, overlaps } = backup.importedAs
+    const { from: sources, overlaps } = backup.importPathKind
       ? await removeDuplicateKeys(loadedServers, signal)
       : await removeDuplicatesInUnownedSlots(loadedServers, backup.shards, signal);
     return action(await prepareRestore(restore, sources, modules, backup.shards), overlaps);
@@ -192,7 +192,7 @@ async function withRestorePlan<T>(
  * @throws Failure, Cancelled
  */
 export async function createTopologyFromBackup(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   backup: Backup,
   name: string,
   restore = (id: string) => restoreBackup({ monitor, operation }, backup, id),
@@ -212,9 +212,9 @@ export async function createTopologyFromBackup(
     return { id, restored: await restore(id) };
   } catch (error) {
     if (error instanceof LockLostFailure) throw error;
-    operation.step(text('Cleaning up'));
+    operation.reportStep(text('Cleaning up'));
     await removeTopologyResources(engine, id);
-    await monitor.relist();
+    await monitor.relistTopologies();
     throw error;
   }
 }
@@ -225,16 +225,16 @@ export async function createTopologyFromBackup(
  * @throws what {@link replaceTopologyData} throws, once the data is restored; Failure naming the backup if that was not possible
  */
 async function replaceDataWithSafetyBackup(
-  restore: RestoreWork,
+  restore: RestoreScope,
   plan: RestorePlan,
   origin: Pick<RestoreRecord, 'source' | 'creator'>,
   pendingStagedShards: PendingStagedShards,
-  { keepsSafetyBackup }: RestoreContext,
-): Promise<ReplaceDataResult & Pick<RestoreOutcome, 'safetyBackup'>> {
+  { keepsSafetyBackup }: RestoreOperationContext,
+): Promise<ReplaceDataResult & Pick<RestoreOutcome, 'safetyBackupName'>> {
   const { monitor, operation } = restore;
-  const { topology, masters, connect } = restore.to;
+  const { topology, masters, connect } = restore.target;
   const engine = await monitor.connect();
-  const { saved: existingBackups } = await listBackups(engine, operation.signal);
+  const { completed: existingBackups } = await listBackups(engine, operation.signal);
   const name = safetyBackupName(topology.name, monitor.now(), existingBackups);
   const needsSafetyBackup =
     plan.moduleData.kind !== 'flush' ||
@@ -264,7 +264,7 @@ async function replaceDataWithSafetyBackup(
   });
   const replaced = await replaceTopologyData(restore, plan, stagedShards).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
-    await Promise.allSettled(plan.from.map((server) => server.end()));
+    await Promise.allSettled(plan.sourceServers.map((server) => server.stopAndRemove()));
     const { isComplete } = await restorePreviousData(restore, safetyBackup, error).catch(
       async (undoError: unknown) => {
         await markRestoreRecordAbandoned(engine, topology, record).catch(
@@ -280,26 +280,26 @@ async function replaceDataWithSafetyBackup(
   await removeRestoreRecords(engine, topology.id);
   if (!safetyBackup) return replaced;
   if (keepsSafetyBackup || !replaced.isComplete || followsInterruption)
-    return { ...replaced, safetyBackup: name };
+    return { ...replaced, safetyBackupName: name };
   await tryDeleteBackup(monitor, engine, safetyBackup);
   return replaced;
 }
 
 /** Restores the previous data. @throws Failure with both causes and the name of the backup when that fails too */
 async function restorePreviousData(
-  failedRestore: RestoreWork,
+  failedRestore: RestoreScope,
   safetyBackup: Backup | undefined,
   originalError: unknown,
 ): Promise<ReplaceDataResult> {
-  const { monitor, to: target, operation } = failedRestore;
-  operation.step(text('Restoring the previous data'));
+  const { monitor, target, operation } = failedRestore;
+  operation.reportStep(text('Restoring the previous data'));
   const undoOperation: OperationContext = {
     ...operation,
     signal: NEVER_ABORTED,
-    step: () => {},
+    reportStep: () => {},
     acceptLoss: false,
   };
-  const undo = { monitor, to: target, operation: undoOperation };
+  const undo = { monitor, target, operation: undoOperation };
   try {
     return await withRestorePlan(undo, safetyBackup, async (plan) => {
       const replaced = await replaceTopologyData(undo, plan);

@@ -4,7 +4,7 @@ import { Failure } from '../../core/model/failure';
 import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { CreationRestartNeededFailure, type InitialDataLoader } from '../create/create-topology';
+import { type InitialDataLoader, RecreateTopologyFailure } from '../create/create-topology';
 import { queryTopology } from '../find-topologies';
 import { normalizeTopologyFields } from '../topology-file/topology-fields';
 
@@ -58,20 +58,20 @@ export async function createSeedLoader(
   await findImportData(seed.paths);
   let mayRecreateTopology = true;
   return async (id, operation) => {
-    await app.monitor.relist();
+    await app.monitor.relistTopologies();
     const topology = await queryTopology(app, id);
     try {
-      const { what: summary } = await importIntoTopology(
+      const { summary } = await importIntoTopology(
         app,
         seed.paths,
         topology,
         { ...operation, acceptLoss: false },
         { mayRecreateTopology },
       );
-      operation.step(summary);
+      operation.reportStep(summary);
       seed.onLoaded?.(summary);
     } catch (error) {
-      if (error instanceof CreationRestartNeededFailure) mayRecreateTopology = false;
+      if (error instanceof RecreateTopologyFailure) mayRecreateTopology = false;
       // Tests rely on all of their data, so there is no way to accept a loss here.
       if (error instanceof LossNotAcceptedFailure)
         throw new Failure(error.what, {

@@ -27,13 +27,13 @@ export interface CloneRequest {
   /** The password that applications log in with; by default, that of the source, or else a generated one. */
   readonly password?: string | undefined;
   /** Identifies the topology file that describes it. */
-  readonly mark?: string | undefined;
+  readonly topologyFileId?: string | undefined;
 }
 
 export interface CloneResult {
   /** The id of the new topology. */
   readonly id: string;
-  readonly keys: number;
+  readonly keyCount: number;
   readonly summary: Text;
   readonly remarks: readonly Text[];
 }
@@ -46,7 +46,7 @@ export interface CloneResult {
 export async function proposeClone(
   app: Application,
   source: TopologySnapshot,
-  { wantedSpec, name, password: requestedPassword, mark: fileId }: CloneRequest,
+  { wantedSpec, name, password: requestedPassword, topologyFileId: fileId }: CloneRequest,
 ): Promise<Proposal<CloneResult>> {
   const { monitor, activity } = app;
   if (source.origin === 'discovered')
@@ -62,7 +62,7 @@ export async function proposeClone(
     wantedSpec.shape === 'sentinel' && source.shape === 'sentinel' && masterNameOf(wantedSpec);
   const spec = await withFreePorts(app, { ...wantedSpec, name, ...(masterName && { masterName }) });
   const password = requestedPassword ?? (await monitor.credentials.loginOf(source.id, 'app'))?.password;
-  const { remarks, lines } = await proposeTopologyCreation(app, spec, password);
+  const { remarks, stepLines: lines } = await proposeTopologyCreation(app, spec, password);
   const imageRemarks = await movedImageTagRemarks(monitor, source, wantedSpec.image);
   const sourceKeepsRunning = text(
     '{0} keeps running. Data that programs write to it after the snapshot is not copied.',
@@ -71,21 +71,21 @@ export async function proposeClone(
   return {
     title: text('Create {0} with a copy of the data of {1}?', name, source.name),
     remarks: [...remarks, ...imageRemarks, sourceKeepsRunning],
-    lines,
+    stepLines: lines,
     async run(operation) {
-      let restored: RestoreOutcome = { keys: 0, expired: 0 };
+      let restored: RestoreOutcome = { keyCount: 0, expiredCount: 0 };
       let settingsRemarks: Text[] = [];
       const manualSettings = await readManualSettings(monitor, source.id, wantedSpec, operation.signal);
       const id = await setUpTopology(app, spec, password, operation, undefined, {
-        file: fileId,
+        topologyFileId: fileId,
         async loadData(targetId) {
-          await monitor.relist();
+          await monitor.relistTopologies();
           const target = await queryTopology(app, targetId);
           restored = await copyData(app, source, target, operation);
           settingsRemarks = await copyManualSettings({ monitor, operation }, source, target, manualSettings);
         },
       });
-      const { keys, remarks: restoreRemarks = [] } = restored;
+      const { keyCount: keys, remarks: restoreRemarks = [] } = restored;
       const summary = text(
         '{0} is ready, with the data of {1} (keys: {2})',
         name,
@@ -103,7 +103,7 @@ export async function proposeClone(
         : [];
       return {
         id,
-        keys,
+        keyCount: keys,
         summary,
         remarks: [
           ...restoreRemarks,
@@ -126,7 +126,7 @@ async function copyData(
 ): Promise<RestoreOutcome> {
   const { monitor } = app;
   const engine = await monitor.connect();
-  const { saved: existingBackups } = await listBackups(engine, operation.signal);
+  const { completed: existingBackups } = await listBackups(engine, operation.signal);
   const operationOptions = {
     progressTitle: text('Copying the data of {0} to {1}', source.name, target.name),
   };
@@ -146,7 +146,7 @@ async function copyData(
     return await runOperation(
       app,
       target,
-      { ...operationOptions, effects: dataLoadEffects(target) },
+      { ...operationOptions, intendedEffects: dataLoadEffects(target) },
       operation,
       (context) => restoreBackup({ monitor, operation: context }, backup, target.id),
     );

@@ -58,7 +58,12 @@ export async function readDumpDigests(
           Number(expiry) < 0
             ? 0
             : Math.min(Number(expiry) + (hasExactExpiry ? 0 : Date.now()), MAX_EXPIRY_TIMESTAMP);
-        digests.push({ kind: 'dump', value: sha1(dump), isOpaque: true, expiresAt: expires });
+        digests.push({
+          kind: 'dump',
+          valueDigest: sha1(dump),
+          mayDifferForEqualValues: true,
+          expiresAt: expires,
+        });
       }
     }
   }
@@ -108,8 +113,8 @@ async function digestOfValue(kind: string, reader: ValueReader): Promise<Partial
   if (Buffer.isBuffer(start) && start.length < DIGEST_PAGE_BYTES && start.toString('latin1', 0, 4) === 'HYLL')
     return {
       kind: 'hyperloglog',
-      value: sha1(start.subarray(HYPERLOGLOG_HEADER_BYTES)),
-      isOpaque: start[4] !== 0,
+      valueDigest: sha1(start.subarray(HYPERLOGLOG_HEADER_BYTES)),
+      mayDifferForEqualValues: start[4] !== 0,
     };
   const isUnordered = kind === 'hash' || kind === 'set';
   const parts = isUnordered ? elementsOf(kind, reader) : PAGE_READERS[kind]?.(reader);
@@ -117,7 +122,7 @@ async function digestOfValue(kind: string, reader: ValueReader): Promise<Partial
   let sum = 0n;
   let index = 0;
   for await (const part of parts) sum += BigInt(`0x${sha1(isUnordered ? part : [index++, sha1(part)])}`);
-  return sum === 0n ? NO_KEY_DIGEST : { value: String(sum), isOpaque: false };
+  return sum === 0n ? NO_KEY_DIGEST : { valueDigest: String(sum), mayDifferForEqualValues: false };
 }
 
 async function* elementsOf(

@@ -42,7 +42,7 @@ export type KeyComparer = (db: number, keys: readonly Buffer[]) => Promise<KeyCo
 const DEFAULT_EXPIRY_TOLERANCE_MS = 2000;
 
 /** Finds out which commands a server offers for a comparison. @throws connection errors */
-export async function probeComparedServer(
+export async function probeComparisonSupport(
   server: ConnectedServer,
   mayWritesBePaused: boolean,
 ): Promise<ComparedServer> {
@@ -73,8 +73,8 @@ export function compareKeyDigests(
       copy.expiresAt > 0 &&
       Math.abs(original.expiresAt - copy.expiresAt) <= toleranceMs);
   if (original.kind !== copy.kind || !isSameExpiry) return 'different';
-  if (original.value === copy.value) return 'same';
-  return original.isOpaque || copy.isOpaque ? 'unchecked' : 'different';
+  if (original.valueDigest === copy.valueDigest) return 'same';
+  return original.mayDifferForEqualValues || copy.mayDifferForEqualValues ? 'unchecked' : 'different';
 }
 
 /** @throws Failure, and connection errors */
@@ -90,8 +90,8 @@ export async function createKeyComparer(
     waitForCopy,
   } = options;
   const [originalSide, copySide] = await Promise.all([
-    probeComparedServer(original, mayWritesBePaused),
-    probeComparedServer(copy, mayWritesBePaused),
+    probeComparisonSupport(original, mayWritesBePaused),
+    probeComparisonSupport(copy, mayWritesBePaused),
   ]);
   const toleranceMs = originalSide.hasExactExpiry && copySide.hasExactExpiry ? 0 : expiryToleranceMs;
   const readDigests = async (side: ComparedServer, request: DigestRequest): Promise<KeyDigest[]> => {

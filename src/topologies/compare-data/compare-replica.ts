@@ -7,7 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { createKeyComparer, type KeyComparer, type KeyComparisonVerdict } from './compare-keys';
 import { readFunctionLibraryCode } from './non-key-data';
@@ -15,12 +15,12 @@ import { readFunctionLibraryCode } from './non-key-data';
 export type ReplicaComparison =
   | { readonly kind: 'same' }
   /** @property example the first key or function library that differs */
-  | { readonly kind: 'different'; readonly example: string }
+  | { readonly kind: 'different'; readonly firstDifference: string }
   | { readonly kind: 'unchecked'; readonly remark: Text };
 
 type NodeIdAndName = Pick<NodeSnapshot, 'id' | 'name'>;
 
-interface ReplicaPair {
+interface ReplicaComparisonContext {
   readonly master: ConnectedServer;
   readonly replica: ConnectedServer;
   readonly operation: OperationContext;
@@ -43,7 +43,7 @@ const CLOCK_SKEW_TOLERANCE_MS = 5000;
  * @throws Failure, Cancelled, and connection errors
  */
 export async function compareReplicaWithMaster(
-  { monitor, operation }: Work<RedisServerAccess>,
+  { monitor, operation }: OperationScope<RedisServerAccess>,
   masterNode: NodeIdAndName,
   replicaNode: NodeIdAndName,
 ): Promise<ReplicaComparison> {
@@ -57,7 +57,7 @@ export async function compareReplicaWithMaster(
     for (const server of [master, replica])
       await tryInDatabase(server, 0, [['READONLY'], ['CLIENT', 'NO-TOUCH', 'ON']]);
     const example = (await findDifferingLibrary(pair)) ?? (await findDifferingKey(pair));
-    return example === undefined ? { kind: 'same' } : { kind: 'different', example };
+    return example === undefined ? { kind: 'same' } : { kind: 'different', firstDifference: example };
   } catch (error) {
     const why = error instanceof Failure ? error.why : error instanceof Error ? error.message : undefined;
     if (why === undefined || !UNAVAILABLE_COMMAND_PATTERN.test(why)) throw error;
@@ -70,7 +70,7 @@ export async function compareReplicaWithMaster(
   }
 }
 
-async function findDifferingLibrary(pair: ReplicaPair): Promise<string | undefined> {
+async function findDifferingLibrary(pair: ReplicaComparisonContext): Promise<string | undefined> {
   const before = await readFunctionLibraryCode(pair.master);
   await waitUntilCaughtUp(pair);
   const onReplica = await readFunctionLibraryCode(pair.replica);
@@ -80,7 +80,7 @@ async function findDifferingLibrary(pair: ReplicaPair): Promise<string | undefin
   return name && `FUNCTION ${name}`;
 }
 
-async function findDifferingKey(pair: ReplicaPair): Promise<string | undefined> {
+async function findDifferingKey(pair: ReplicaComparisonContext): Promise<string | undefined> {
   const { master, replica } = pair;
   // Before Redis 7, a replica that lags behind lets its keys expire that much later.
   const options = {
@@ -102,7 +102,7 @@ async function findDifferingKey(pair: ReplicaPair): Promise<string | undefined> 
 async function scanForDifferingKey(
   scannedServer: ConnectedServer,
   compare: KeyComparer,
-  pair: ReplicaPair,
+  pair: ReplicaComparisonContext,
 ): Promise<string | undefined> {
   const { master, replica, operation } = pair;
   let comparedCount = 0;
@@ -110,7 +110,7 @@ async function scanForDifferingKey(
   for await (const { db, keys } of scanKeys(scannedServer, operation.signal)) {
     if (performance.now() > reportAt) {
       reportAt = performance.now() + PROGRESS_INTERVAL_MS;
-      operation.step(
+      operation.reportStep(
         text('Comparing {0} with {1} (keys: {2})', replica.name, master.name, formatCount(comparedCount)),
       );
     }
@@ -128,7 +128,7 @@ const isDifference = (verdict: KeyComparisonVerdict | undefined): boolean =>
 
 /** Whether a key differs although nothing happens to it meanwhile. WATCH also notices a change that is undone again. */
 async function differsWhileUnmodified(
-  pair: ReplicaPair,
+  pair: ReplicaComparisonContext,
   compare: KeyComparer,
   db: number,
   key: Buffer,
@@ -146,7 +146,11 @@ async function differsWhileUnmodified(
 }
 
 /** Waits until the replica has applied all that its master has done so far. */
-async function waitUntilCaughtUp({ master, replica, operation: { signal } }: ReplicaPair): Promise<void> {
+async function waitUntilCaughtUp({
+  master,
+  replica,
+  operation: { signal },
+}: ReplicaComparisonContext): Promise<void> {
   const masterInfo = await queryInfo(master, 'replication');
   const what = text('{0} could not be compared with {1}', replica.name, master.name);
   const poll = async (): Promise<true | ConditionNotMet> => {
@@ -160,5 +164,5 @@ async function waitUntilCaughtUp({ master, replica, operation: { signal } }: Rep
       Number(masterInfo.get('master_repl_offset')) - Number(replicaInfo.get('slave_repl_offset'));
     return missingBytes <= 0 || new ConditionNotMet(`${replica.name} lacks ${missingBytes} bytes`);
   };
-  await waitUntil(what, poll, { signal, timeoutMs: CATCH_UP_TIMEOUT_MS, everyMs: 1 });
+  await waitUntil(what, poll, { signal, timeoutMs: CATCH_UP_TIMEOUT_MS, pollIntervalMs: 1 });
 }

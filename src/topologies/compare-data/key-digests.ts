@@ -20,14 +20,19 @@ export interface KeyDigest {
    * The digest covers the expiry of fields and members, and a stream's groups, without the times that each server keeps
    * itself.
    */
-  readonly value: string;
+  readonly valueDigest: string;
   /** Whether an equal value can have another digest, as those of modules and sparse HyperLogLogs can. */
-  readonly isOpaque: boolean;
+  readonly mayDifferForEqualValues: boolean;
   /** In ms since 1970; 0: never. */
   readonly expiresAt: number;
 }
 
-export const NO_KEY_DIGEST: KeyDigest = { kind: 'none', value: '', isOpaque: false, expiresAt: 0 };
+export const NO_KEY_DIGEST: KeyDigest = {
+  kind: 'none',
+  valueDigest: '',
+  mayDifferForEqualValues: false,
+  expiresAt: 0,
+};
 
 /** How much is read at once, so that clients do not wait long. In bytes, of which each element counts some more. */
 export const DIGEST_PAGE_BYTES = 2 ** 19;
@@ -189,7 +194,7 @@ export interface DigestRequest {
 /** A digest as the script writes it: kind, value and expiry, with spaces between them. */
 export type DigestLine = string;
 
-export const formatDigestLine = ({ kind, value, expiresAt }: KeyDigest): DigestLine =>
+export const formatDigestLine = ({ kind, valueDigest: value, expiresAt }: KeyDigest): DigestLine =>
   `${kind} ${value} ${expiresAt}`;
 
 export function parseDigestLine(line: DigestLine): KeyDigest {
@@ -197,7 +202,12 @@ export function parseDigestLine(line: DigestLine): KeyDigest {
   const lastSpace = line.lastIndexOf(' ');
   const value = line.slice(firstSpace + 1, lastSpace);
   const expires = Number(line.slice(lastSpace + 1));
-  return { kind: line.slice(0, firstSpace), value, isOpaque: value.startsWith('?'), expiresAt: expires };
+  return {
+    kind: line.slice(0, firstSpace),
+    valueDigest: value,
+    mayDifferForEqualValues: value.startsWith('?'),
+    expiresAt: expires,
+  };
 }
 
 interface DigestLinesRequest extends Pick<DigestRequest, 'expiryCutoff' | 'signal'> {

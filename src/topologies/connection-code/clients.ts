@@ -23,24 +23,24 @@ import { stackExchangeCode } from './stack-exchange';
 export interface ConnectionCodeGenerator {
   readonly name: string;
   /** Language id for the editor. */
-  readonly language: string;
-  readonly code: (info: ConnectionInfo) => string;
+  readonly languageId: string;
+  readonly generateCode: (info: ConnectionInfo) => string;
 }
 
 /** The supported clients, most popular first. */
 export const CONNECTION_CODE_GENERATORS: readonly ConnectionCodeGenerator[] = [
-  { name: 'ioredis (Node.js)', language: 'javascript', code: ioredisCode },
-  { name: 'node-redis (Node.js)', language: 'javascript', code: nodeRedisCode },
-  { name: 'redis-py (Python)', language: 'python', code: redisPyCode },
-  { name: 'Jedis (Java)', language: 'java', code: jedisCode },
-  { name: 'Lettuce (Java)', language: 'java', code: lettuceCode },
-  { name: 'Redisson (Java)', language: 'java', code: redissonCode },
-  { name: 'Spring Boot (application.properties)', language: 'properties', code: springBootCode },
-  { name: 'go-redis (Go)', language: 'go', code: goRedisCode },
-  { name: 'StackExchange.Redis (C#)', language: 'csharp', code: stackExchangeCode },
-  { name: 'redis-cli', language: 'shellscript', code: redisCliCode },
-  { name: 'redis-cli (PowerShell)', language: 'powershell', code: redisCliPowerShellCode },
-  { name: 'URL', language: 'plaintext', code: connectionUrls },
+  { name: 'ioredis (Node.js)', languageId: 'javascript', generateCode: ioredisCode },
+  { name: 'node-redis (Node.js)', languageId: 'javascript', generateCode: nodeRedisCode },
+  { name: 'redis-py (Python)', languageId: 'python', generateCode: redisPyCode },
+  { name: 'Jedis (Java)', languageId: 'java', generateCode: jedisCode },
+  { name: 'Lettuce (Java)', languageId: 'java', generateCode: lettuceCode },
+  { name: 'Redisson (Java)', languageId: 'java', generateCode: redissonCode },
+  { name: 'Spring Boot (application.properties)', languageId: 'properties', generateCode: springBootCode },
+  { name: 'go-redis (Go)', languageId: 'go', generateCode: goRedisCode },
+  { name: 'StackExchange.Redis (C#)', languageId: 'csharp', generateCode: stackExchangeCode },
+  { name: 'redis-cli', languageId: 'shellscript', generateCode: redisCliCode },
+  { name: 'redis-cli (PowerShell)', languageId: 'powershell', generateCode: redisCliPowerShellCode },
+  { name: 'URL', languageId: 'plaintext', generateCode: connectionUrls },
 ];
 
 /** The generators by their client's name without the language, such as `ioredis`. */
@@ -73,7 +73,7 @@ export async function generateConnectionCode(
   const directInfo = buildConnectionInfo(topology, location, hasPassword);
   const info = endpoint ? connectionThroughEndpoint(directInfo, endpoint) : directInfo;
   if ((info.shape === 'sentinel' ? info.sentinels : info.nodes).length > 0)
-    return { code: client.code(info), info };
+    return { code: client.generateCode(info), info };
   throw new Failure(text('{0} has no node that clients can reach', topology.name), {
     next:
       location === 'host'

@@ -22,9 +22,9 @@ export function clientFailoverOptions(
   library: ClientLibrary,
   { shape, isMasterEndpoint }: ConnectionInfo,
 ): string[] {
-  const { leaveOldMasterCode, timeout, endpoint } = library;
+  const { leaveOldMasterCode, timeout, endpointReconnectCode: endpoint } = library;
   const lines = isMasterEndpoint
-    ? [endpoint?.timeout, endpoint?.readOnly]
+    ? [endpoint?.timeout, endpoint?.readOnlyErrorOption]
     : shape === 'replication'
       ? []
       : [leaveOldMasterCode[shape], timeout];

@@ -30,9 +30,9 @@ export function announceEndpoints(
       : text('Nodes announce addresses for clients in containers');
   const operationOptions = {
     progressTitle: text('Updating the endpoints of {0}', topology.name),
-    entry: {
+    activityEntry: {
       nodes: [],
-      stepActions: [],
+      actionsShownAsSteps: [],
       describeOutcome: () => ({ severity: 'info' as const, what: successMessage }),
     },
   };

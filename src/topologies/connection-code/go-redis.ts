@@ -6,7 +6,7 @@ import {
 import { allAddressMappings, type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { firstNodeAddress, hasFailover, indentLines, joinCodeLines } from './common';
-import { GO_REDIS } from './libraries/go-library';
+import { GO_REDIS_LIBRARY } from './libraries/go-library';
 
 /**
  * Code for go-redis 9. Its Dialer translates addresses: in a cluster client those of the nodes, in a failover client
@@ -19,10 +19,10 @@ export function goRedisCode(info: ConnectionInfo): string {
   const timeoutLines = hasFailover(info) ? TIMEOUT_LINES : [];
   const commonOptions = [
     info.user && `Username: ${doubleQuoted(info.user)},`,
-    info.password && `Password: os.Getenv("${PASSWORD_VARIABLE}"),`,
+    info.requiresPassword && `Password: os.Getenv("${PASSWORD_VARIABLE}"),`,
     hasNatMap && 'Dialer:   dial,',
     info.tls && !hasNatMap && 'TLSConfig: trusted(),',
-    `${GO_REDIS.name}: ${doubleQuoted(GENERATED_CLIENT_NAME)},`,
+    `${GO_REDIS_LIBRARY.name}: ${doubleQuoted(GENERATED_CLIENT_NAME)},`,
     ...timeoutLines,
   ];
   return joinCodeLines(
@@ -35,7 +35,7 @@ export function goRedisCode(info: ConnectionInfo): string {
       info.tls && '"crypto/x509"',
       '"fmt"',
       hasNatMap && '"net"',
-      (info.password || info.tls) && '"os"',
+      (info.requiresPassword || info.tls) && '"os"',
       timeoutLines.length > 0 && '"time"',
     ]),
     '',
@@ -49,7 +49,7 @@ export function goRedisCode(info: ConnectionInfo): string {
     ...indentLines(4, clientLines(info, commonOptions)),
     '    defer client.Close()',
     ...indentLines(4, info.shape === 'cluster' ? CLUSTER_RELOAD_LINES : []),
-    ...(info.readOnly ? [] : WRITE_LINES),
+    ...(info.isUserReadOnly ? [] : WRITE_LINES),
     '    fmt.Println(client.Get(ctx, "greeting").Val())',
     '}',
   );
@@ -58,12 +58,12 @@ export function goRedisCode(info: ConnectionInfo): string {
 const TIMEOUT_LINES = [
   '// Lets the client leave a master that has failed.',
   '// Blocking commands such as BLPOP ignore it, so give them a short wait time instead of 0.',
-  `${GO_REDIS.timeout},`,
+  `${GO_REDIS_LIBRARY.timeout},`,
 ];
 
 const CLUSTER_RELOAD_LINES = [
   '// Without this, the client can take a minute to find a new master.',
-  ...GO_REDIS.leaveOldMasterCode.cluster.split('\n'),
+  ...GO_REDIS_LIBRARY.leaveOldMasterCode.cluster.split('\n'),
 ];
 
 const WRITE_LINES = [
@@ -128,7 +128,7 @@ function dialerLines(info: ConnectionInfo): string[] {
   return [
     'var reachedAt = map[string]string{',
     ...allAddressMappings(info).map(
-      ({ inside, outside }) =>
+      ({ announced: inside, reachable: outside }) =>
         `    ${doubleQuoted(formatHostPort(inside))}: ${doubleQuoted(formatHostPort(outside))},`,
     ),
     '}',

@@ -9,9 +9,9 @@ import {
   jsClientOptions,
   jsPreamble,
 } from './javascript';
-import { IOREDIS, IOREDIS_RECONNECT_CODE } from './libraries/client-libraries';
+import { IOREDIS_LIBRARY, IOREDIS_RECONNECT_CODE } from './libraries/client-libraries';
 
-const usageLines = ({ readOnly, shape }: ConnectionInfo) => [
+const usageLines = ({ isUserReadOnly: readOnly, shape }: ConnectionInfo) => [
   '',
   !readOnly && "await redis.set('greeting', 'hello');",
   "console.log(await redis.get('greeting'));",
@@ -32,7 +32,7 @@ export function ioredisCode(info: ConnectionInfo): string {
         '  {',
         ...indentLines(4, [
           `redisOptions: { ${ioredisOptions(info)} },`,
-          ...failoverOptionLines(IOREDIS, info),
+          ...failoverOptionLines(IOREDIS_LIBRARY, info),
         ]),
         ...indentLines(4, jsAddressMapLines('natMap', info)),
         '  },',
@@ -50,7 +50,7 @@ export function ioredisCode(info: ConnectionInfo): string {
         ...indentLines(2, [
           `${ioredisOptions(info)},`,
           ...sentinelOptions(info),
-          ...failoverOptionLines(IOREDIS, info),
+          ...failoverOptionLines(IOREDIS_LIBRARY, info),
         ]),
         ...indentLines(2, jsAddressMapLines('natMap', info)),
         '});',
@@ -72,7 +72,7 @@ export function ioredisCode(info: ConnectionInfo): string {
             `host: ${singleQuoted(master.host)},`,
             `port: ${master.port},`,
             `${ioredisOptions(info)},`,
-            ...failoverOptionLines(IOREDIS, info),
+            ...failoverOptionLines(IOREDIS_LIBRARY, info),
           ]),
           '});',
           ...usageLines(info),
@@ -83,9 +83,9 @@ export function ioredisCode(info: ConnectionInfo): string {
         replica &&
           `const replica = new Redis({ host: ${singleQuoted(replica.host)}, port: ${replica.port}, ${ioredisOptions(info)} });`,
         '',
-        !info.readOnly && "await master.set('greeting', 'hello');",
-        !info.readOnly && replica && '// The replica may be a moment behind.',
-        !info.readOnly && replica && 'await master.wait(1, 1000);',
+        !info.isUserReadOnly && "await master.set('greeting', 'hello');",
+        !info.isUserReadOnly && replica && '// The replica may be a moment behind.',
+        !info.isUserReadOnly && replica && 'await master.wait(1, 1000);',
         `console.log(await ${replica ? 'replica' : 'master'}.get('greeting'));`,
         'await master.quit();',
         replica && 'await replica.quit();',
@@ -97,7 +97,7 @@ export function ioredisCode(info: ConnectionInfo): string {
 const importLines = (className: string, info: ConnectionInfo): string[] =>
   jsPreamble(info, `import { ${className} } from 'ioredis';`, `const tls = { ca: ${JS_CA_EXPRESSION} };`);
 
-const ioredisOptions = (info: ConnectionInfo): string => jsClientOptions(IOREDIS, info, 'tls');
+const ioredisOptions = (info: ConnectionInfo): string => jsClientOptions(IOREDIS_LIBRARY, info, 'tls');
 
 const sentinelOptions = ({ user, tls }: ConnectionInfo) => [
   ...(user

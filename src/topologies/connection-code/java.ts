@@ -20,7 +20,8 @@ export function javaAddressMapLines(
 ): string[] {
   if (natMap.length === 0) return [];
   const entries = natMap.map(
-    ({ inside, outside }) => `Map.entry(${formatAddress(inside)}, ${formatAddress(outside)})`,
+    ({ announced: inside, reachable: outside }) =>
+      `Map.entry(${formatAddress(inside)}, ${formatAddress(outside)})`,
   );
   const lines = indentLines(4, withSeparatingCommas(entries));
   return ['Map<HostAndPort, HostAndPort> reachedAt = Map.ofEntries(', ...lines, ');'];

@@ -28,7 +28,7 @@ export function jsAddressMapLines(option: string, info: ConnectionInfo): string[
   return [
     `${option}: {`,
     ...map.map(
-      ({ inside, outside }) =>
+      ({ announced: inside, reachable: outside }) =>
         `  ${singleQuoted(`${inside.host}:${inside.port}`)}: ${addressLiteral(outside)},`,
     ),
     '},',
@@ -36,7 +36,10 @@ export function jsAddressMapLines(option: string, info: ConnectionInfo): string[
 }
 
 /** Login and TLS options of a client; empty if it needs neither. */
-export function jsLoginAndTlsOptions({ user, password, tls }: ConnectionInfo, tlsOption?: string): string {
+export function jsLoginAndTlsOptions(
+  { user, requiresPassword: password, tls }: ConnectionInfo,
+  tlsOption?: string,
+): string {
   const parts = [
     user && `username: ${singleQuoted(user)}`,
     password && `password: ${JS_PASSWORD_EXPRESSION}`,

@@ -9,11 +9,11 @@ import {
   joinCodeLines,
 } from './common';
 import { JAVA_PASSWORD_EXPRESSION, javaAddressMapLines, withSeparatingCommas } from './java';
-import { JEDIS } from './libraries/java-libraries';
+import { JEDIS_LIBRARY } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `new HostAndPort(${doubleQuoted(host)}, ${port})`;
 
-const loginCalls = ({ user, password }: ConnectionInfo) =>
+const loginCalls = ({ user, requiresPassword: password }: ConnectionInfo) =>
   password && `${user ? `.user(${doubleQuoted(user)})` : ''}.password(${JAVA_PASSWORD_EXPRESSION})`;
 
 /**
@@ -30,9 +30,9 @@ export function jedisCode(info: ConnectionInfo): string {
     'import redis.clients.jedis.*;',
     '',
     ...configLines(info),
-    ...errorHandlerCommentLines(info, JEDIS.endpoint.onReadOnly),
+    ...errorHandlerCommentLines(info, JEDIS_LIBRARY.endpointReconnectCode.readOnlyHandlerCode),
     ...clientLines(info),
-    !info.readOnly && '    redis.set("greeting", "hello");',
+    !info.isUserReadOnly && '    redis.set("greeting", "hello");',
     '    System.out.println(redis.get("greeting"));',
     '}',
   );
@@ -88,7 +88,7 @@ const TRUST_STORE_COMMENT = [
 const BLOCKING_TIMEOUT_LINES = [
   '// Lets blocking commands such as BLPOP leave a master that has failed. It must be longer than they wait.',
   '// It also ends quiet subscriptions, so give those a client without it.',
-  JEDIS.blocking.timeout(1),
+  JEDIS_LIBRARY.blockingCommands.timeout(1),
 ];
 
 function configLines(info: ConnectionInfo): string[] {
@@ -100,7 +100,7 @@ function configLines(info: ConnectionInfo): string[] {
       info.tls && '.ssl(true)',
       loginCalls(info),
       info.natMap.length > 0 && '.hostAndPortMapper(address -> reachedAt.getOrDefault(address, address))',
-      `.${JEDIS.name}(${doubleQuoted(GENERATED_CLIENT_NAME)})`,
+      `.${JEDIS_LIBRARY.name}(${doubleQuoted(GENERATED_CLIENT_NAME)})`,
       ...(hasFailover(info) ? BLOCKING_TIMEOUT_LINES : []),
     ]),
     '    .build();',

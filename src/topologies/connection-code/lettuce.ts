@@ -16,7 +16,7 @@ import {
   javaAddressMapLines,
   withSeparatingCommas,
 } from './java';
-import { LETTUCE, LETTUCE_ERROR_CONDITIONS, lettuceReconnectCode } from './libraries/java-libraries';
+import { LETTUCE_ERROR_CONDITIONS, LETTUCE_LIBRARY, lettuceReconnectCode } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `HostAndPort.of(${doubleQuoted(host)}, ${port})`;
 
@@ -45,15 +45,15 @@ export function lettuceCode(info: ConnectionInfo): string {
     ...imports,
     ...javaAddressMapLines(info, hostAndPort),
     ...(info.natMap.length > 0 ? RESOLVER_LINES : []),
-    ...failoverComments(clientFailoverOptions(LETTUCE, info)),
+    ...failoverComments(clientFailoverOptions(LETTUCE_LIBRARY, info)),
     ...uriLines(info),
     `${clientClass} client = ${clientClass}.create(${resources}${uris});`,
     ...optionLines(info),
-    `var connection = ${info.shape === 'sentinel' ? LETTUCE.leaveOldMasterCode.sentinel : 'client.connect()'};`,
+    `var connection = ${info.shape === 'sentinel' ? LETTUCE_LIBRARY.leaveOldMasterCode.sentinel : 'client.connect()'};`,
     ...errorHandlerCommentLines(info, lettuceReconnectCode(...Object.values(LETTUCE_ERROR_CONDITIONS))),
     // The resource of a `try` could not be replaced by a new connection.
     'try {',
-    !info.readOnly && '    connection.sync().set("greeting", "hello");',
+    !info.isUserReadOnly && '    connection.sync().set("greeting", "hello");',
     '    System.out.println(connection.sync().get("greeting"));',
     '} finally {',
     '    connection.close();',
@@ -63,7 +63,7 @@ export function lettuceCode(info: ConnectionInfo): string {
   );
 }
 
-function loginCalls({ user, password }: ConnectionInfo): string {
+function loginCalls({ user, requiresPassword: password }: ConnectionInfo): string {
   if (!password) return '';
   const passwordChars = `${JAVA_PASSWORD_EXPRESSION}.toCharArray()`;
   return user
@@ -80,7 +80,7 @@ function optionLines({ shape, tls }: ConnectionInfo): string[] {
   return [
     `client.setOptions(${shape === 'cluster' ? 'ClusterClientOptions' : 'ClientOptions'}.builder()`,
     ...indentLines(4, [
-      shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE.leaveOldMasterCode.cluster})`,
+      shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE_LIBRARY.leaveOldMasterCode.cluster})`,
       tls && `.sslOptions(SslOptions.builder().trustManager(new File(${JAVA_CA_FILE_EXPRESSION})).build())`,
       '.build());',
     ]),
@@ -89,7 +89,7 @@ function optionLines({ shape, tls }: ConnectionInfo): string[] {
 
 function uriLines(info: ConnectionInfo): string[] {
   const uriOf = ({ host, port }: Address, withLogin = true) =>
-    `RedisURI.builder().withHost(${doubleQuoted(host)}).withPort(${port})${sslCall(info)}${withLogin ? loginCalls(info) : ''}${info.shape === 'sentinel' ? '' : CLIENT_NAME_CALL}${hasFailover(info) ? LETTUCE.timeout : ''}.build()`;
+    `RedisURI.builder().withHost(${doubleQuoted(host)}).withPort(${port})${sslCall(info)}${withLogin ? loginCalls(info) : ''}${info.shape === 'sentinel' ? '' : CLIENT_NAME_CALL}${hasFailover(info) ? LETTUCE_LIBRARY.timeout : ''}.build()`;
   switch (info.shape) {
     case 'cluster':
       return [
@@ -108,7 +108,7 @@ function uriLines(info: ConnectionInfo): string[] {
             sslCall(info) || false,
             loginCalls(info) || false,
             CLIENT_NAME_CALL,
-            LETTUCE.timeout,
+            LETTUCE_LIBRARY.timeout,
           ]),
           '    .build();',
         ];
@@ -118,9 +118,9 @@ function uriLines(info: ConnectionInfo): string[] {
         `RedisURI uri = RedisURI.Builder.sentinel(${doubleQuoted(first.host)}, ${first.port}, ${doubleQuoted(info.masterName)})`,
         ...indentLines(4, [
           ...otherSentinels.map(({ host, port }) => `.withSentinel(${doubleQuoted(host)}, ${port})`),
-          info.password && loginCalls(info),
+          info.requiresPassword && loginCalls(info),
           CLIENT_NAME_CALL,
-          LETTUCE.timeout,
+          LETTUCE_LIBRARY.timeout,
         ]),
         '    .build();',
       ];

@@ -9,20 +9,20 @@ import {
   jsLoginAndTlsOptions,
   jsPreamble,
 } from './javascript';
-import { NODE_REDIS } from './libraries/client-libraries';
+import { NODE_REDIS_LIBRARY } from './libraries/client-libraries';
 import {
   NODE_REDIS_CLUSTER_WATCHDOG_CODE,
   nodeRedisPingOptions,
   nodeRedisPingWatchdogCode,
 } from './libraries/node-redis-watchdogs';
 
-const optionsCode = (info: ConnectionInfo): string => jsClientOptions(NODE_REDIS, info, 'socket');
+const optionsCode = (info: ConnectionInfo): string => jsClientOptions(NODE_REDIS_LIBRARY, info, 'socket');
 
 /** The options of a connection that is to time out. They share `socket` with those for TLS. */
 function optionsWithTimeout(info: ConnectionInfo): string[] {
   const { client, socket } = nodeRedisPingOptions(0);
   return [
-    `${jsClientOptions(NODE_REDIS, info)},`,
+    `${jsClientOptions(NODE_REDIS_LIBRARY, info)},`,
     ...failoverComments([client, socket]),
     `${client},`,
     `socket: { ${info.tls ? '...socket, ' : ''}${socket} },`,
@@ -37,8 +37,8 @@ const importLines = (importedName: string, info: ConnectionInfo): string[] =>
   );
 
 /** Without an error listener, the first lost connection ends the process (README.md, “Events”). */
-const usageLines = ({ readOnly }: ConnectionInfo) => [
-  `${NODE_REDIS.reconnect};`,
+const usageLines = ({ isUserReadOnly: readOnly }: ConnectionInfo) => [
+  `${NODE_REDIS_LIBRARY.reconnect};`,
   '',
   'await client.connect();',
   !readOnly && "await client.set('greeting', 'hello');",
@@ -50,12 +50,12 @@ const LEAVE_OLD_MASTER_LINES = [
   '// Each command starts socketTimeout again, so this reconnects when a ping has taken 2 s.',
   nodeRedisPingWatchdogCode(0),
   '// After a failover, writes can get READONLY. Where you catch the errors of commands, add:',
-  `// ${NODE_REDIS.endpoint?.onReadOnly}`,
+  `// ${NODE_REDIS_LIBRARY.endpointReconnectCode?.readOnlyHandlerCode}`,
 ];
 
 /** Sentinels require a password only in topologies with users. */
 const sentinelAccessOptions = (info: ConnectionInfo) =>
-  jsLoginAndTlsOptions({ ...info, password: info.user !== undefined }, 'socket');
+  jsLoginAndTlsOptions({ ...info, requiresPassword: info.user !== undefined }, 'socket');
 
 /**
  * Code for node-redis 5.11 and later, the first version whose `createSentinel` has an address map

@@ -43,10 +43,11 @@ function assertPublishedLocally(machine: string | undefined): void {
 
 /** Makes sure that programs on this machine would reach new topologies. @throws NotConnectableFailure, Failure */
 export async function assertNewTopologiesReachable(monitor: EngineMonitor): Promise<void> {
-  const { id, machines } = await monitor.connect();
+  const { id, respondingMachineNames: machines } = await monitor.connect();
   const { publishOn } = monitor.containerSettings();
   assertPublishedLocally(
-    findPublishedAddress(id, { publishedPort: 0, publishedOn: publishOn, machine: machines[0] })?.onlyOn,
+    findPublishedAddress(id, { publishedPort: 0, publishedHostIp: publishOn, machine: machines[0] })
+      ?.onlyOnMachine,
   );
 }
 
@@ -58,7 +59,7 @@ export async function assertNewTopologiesReachable(monitor: EngineMonitor): Prom
  */
 export async function assertReachableFromThisMachine(
   monitor: EngineMonitor,
-  { name, engine, nodes }: TopologySnapshot,
+  { name, engineId: engine, nodes }: TopologySnapshot,
   info: ConnectionInfo,
 ): Promise<void> {
   if (info.nodes.length === 0)
@@ -67,7 +68,7 @@ export async function assertReachableFromThisMachine(
         'None of its ports is published, so only clients in a container on its network can connect.',
       ),
     });
-  assertPublishedLocally(info.onlyOn);
+  assertPublishedLocally(info.onlyOnMachine);
   // Docker publishes ports on the machine that has its bridges.
   if (nodes.some(({ container }) => hasLocalBridgeInterface(container?.networkId))) return;
   // All ports are published on the same machine, so checking one port is enough. `waitForPublishedPorts` waits for the others.
@@ -115,7 +116,7 @@ export async function prepareProgramConnectionSettings(
   topologyId: string,
   folder: string,
 ): Promise<ProgramConnectionSettings> {
-  const topology = await monitor.query(topologyId);
+  const topology = await monitor.queryNodesOrThrow(topologyId);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = buildConnectionInfo(topology, 'host', password !== undefined);
   await assertReachableFromThisMachine(monitor, topology, info);

@@ -10,7 +10,7 @@ const hostOptions = ({ host, port }: Address): string => `-h ${quoteShellArg(hos
  * address.
  */
 export function redisCliCode(info: ConnectionInfo): string {
-  const authLine = info.password && `export REDISCLI_AUTH="$${PASSWORD_VARIABLE}"`;
+  const authLine = info.requiresPassword && `export REDISCLI_AUTH="$${PASSWORD_VARIABLE}"`;
   const tls = info.tls ? ` --tls --cacert "$${CA_FILE_VARIABLE}"` : '';
   const cli = `redis-cli${tls}${info.user ? ` --user ${quoteShellArg(info.user)}` : ''}`;
   const [sentinel] = info.sentinels;
@@ -26,7 +26,7 @@ export function redisCliCode(info: ConnectionInfo): string {
     `set -- $(${sentinelCli} ${hostOptions(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${quoteShellArg(info.masterName)})`,
     info.natMap.length > 0 && 'case "$1:$2" in',
     ...info.natMap.map(
-      ({ inside, outside }) =>
+      ({ announced: inside, reachable: outside }) =>
         `  ${quoteShellArg(`${inside.host}:${inside.port}`)}) set -- ${quoteShellArg(outside.host)} ${outside.port} ;;`,
     ),
     info.natMap.length > 0 && 'esac',
@@ -38,7 +38,7 @@ export function redisCliCode(info: ConnectionInfo): string {
 export function redisCliPowerShellCode(info: ConnectionInfo): string {
   const powerShellHostOptions = ({ host, port }: Address): string =>
     `-h ${quotePowerShellString(host)} -p ${port}`;
-  const authLine = info.password && `$env:REDISCLI_AUTH = $env:${PASSWORD_VARIABLE}`;
+  const authLine = info.requiresPassword && `$env:REDISCLI_AUTH = $env:${PASSWORD_VARIABLE}`;
   const tls = info.tls ? ` --tls --cacert $env:${CA_FILE_VARIABLE}` : '';
   const cli = `redis-cli${tls}${info.user ? ` --user ${quotePowerShellString(info.user)}` : ''}`;
   const [sentinel] = info.sentinels;
@@ -52,7 +52,7 @@ export function redisCliPowerShellCode(info: ConnectionInfo): string {
     `$address, $port = ${cli} ${powerShellHostOptions(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${quotePowerShellString(info.masterName)}`,
     info.natMap.length > 0 && "switch ($address + ':' + $port) {",
     ...info.natMap.map(
-      ({ inside, outside }) =>
+      ({ announced: inside, reachable: outside }) =>
         `  ${quotePowerShellString(`${inside.host}:${inside.port}`)} { $address, $port = ${quotePowerShellString(outside.host)}, ${outside.port} }`,
     ),
     info.natMap.length > 0 && '}',

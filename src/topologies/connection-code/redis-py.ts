@@ -12,14 +12,14 @@ import {
   indentLines,
   joinCodeLines,
 } from './common';
-import { REDIS_PY } from './libraries/client-libraries';
+import { REDIS_PY_LIBRARY } from './libraries/client-libraries';
 
 const PASSWORD_FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;
 
 const TLS_OPTIONS = `ssl=True, ssl_ca_certs=os.environ['${CA_FILE_VARIABLE}']`;
 
 /** Login and TLS options of a client; undefined if it needs neither. */
-function loginAndTlsArguments({ password, user, tls }: ConnectionInfo): string | undefined {
+function loginAndTlsArguments({ requiresPassword: password, user, tls }: ConnectionInfo): string | undefined {
   const parts = [
     user && `username=${singleQuoted(user)}`,
     password && `password=${PASSWORD_FROM_ENV}`,
@@ -34,15 +34,17 @@ function loginAndTlsArguments({ password, user, tls }: ConnectionInfo): string |
  * own, sentinel connections do not inherit the client's timeout.
  */
 function sentinelKwargs(info: ConnectionInfo): string | undefined {
-  const access = loginAndTlsArguments({ ...info, password: info.user !== undefined });
-  return access && `sentinel_kwargs=dict(${access} ${clientFailoverOptions(REDIS_PY, info).join(', ')}),`;
+  const access = loginAndTlsArguments({ ...info, requiresPassword: info.user !== undefined });
+  return (
+    access && `sentinel_kwargs=dict(${access} ${clientFailoverOptions(REDIS_PY_LIBRARY, info).join(', ')}),`
+  );
 }
 
 const optionLines = (info: ConnectionInfo): (string | undefined)[] => [
   loginAndTlsArguments(info),
-  `${REDIS_PY.name}=${singleQuoted(GENERATED_CLIENT_NAME)},`,
+  `${REDIS_PY_LIBRARY.name}=${singleQuoted(GENERATED_CLIENT_NAME)},`,
   'decode_responses=True,',
-  ...failoverOptionLines(REDIS_PY, info, '#'),
+  ...failoverOptionLines(REDIS_PY_LIBRARY, info, '#'),
 ];
 
 /**
@@ -53,11 +55,11 @@ export function redisPyCode(info: ConnectionInfo): string {
   const connectLines = { cluster: clusterLines, sentinel: sentinelLines, replication: replicationLines }[
     info.shape
   ];
-  const importOs = info.password || info.tls ? ['import os', ''] : [];
+  const importOs = info.requiresPassword || info.tls ? ['import os', ''] : [];
   return joinCodeLines(
     ...importOs,
     ...connectLines(info),
-    !info.readOnly && "client.set('greeting', 'hello')",
+    !info.isUserReadOnly && "client.set('greeting', 'hello')",
     "print(client.get('greeting'))",
   );
 }
@@ -77,7 +79,7 @@ function addressMapLines(info: ConnectionInfo): string[] {
   return [
     'REACHED_AT = {',
     ...info.natMap.map(
-      ({ inside, outside }) =>
+      ({ announced: inside, reachable: outside }) =>
         `    (${singleQuoted(inside.host)}, ${inside.port}): (${singleQuoted(outside.host)}, ${outside.port}),`,
     ),
     '}',

@@ -8,7 +8,7 @@ import {
 import { doubleQuoted } from '../../core/model/quoting';
 import { firstNodeAddress, indentLines, joinCodeLines, redisUrlOf } from './common';
 import { JAVA_CA_FILE_EXPRESSION, JAVA_PASSWORD_EXPRESSION, withSeparatingCommas } from './java';
-import { REDISSON } from './libraries/java-libraries';
+import { REDISSON_LIBRARY } from './libraries/java-libraries';
 
 /** Code for Redisson 4, which takes the login and the trusted certificates in `Config`. */
 export function redissonCode(info: ConnectionInfo): string {
@@ -25,7 +25,7 @@ export function redissonCode(info: ConnectionInfo): string {
     ...natMapperLines(info),
     'Config config = new Config();',
     info.user !== undefined && `config.setUsername(${doubleQuoted(info.user)});`,
-    info.password && `config.setPassword(${JAVA_PASSWORD_EXPRESSION});`,
+    info.requiresPassword && `config.setPassword(${JAVA_PASSWORD_EXPRESSION});`,
     info.tls && 'config.setSslTrustManagerFactory(trust);',
     ...(info.isMasterEndpoint ? CLOSE_ON_READONLY_LINES : []),
     ...serverConfigLines(info),
@@ -34,7 +34,7 @@ export function redissonCode(info: ConnectionInfo): string {
     'try {',
     '    // The default codec writes a binary format that other clients cannot read.',
     '    RBucket<String> greeting = redisson.getBucket("greeting", StringCodec.INSTANCE);',
-    !info.readOnly && '    greeting.set("hello");',
+    !info.isUserReadOnly && '    greeting.set("hello");',
     '    System.out.println(greeting.get());',
     '} finally {',
     '    redisson.shutdown();',
@@ -63,7 +63,7 @@ const TRUST_STORE_LINES = [
 /** Includes the sentinels, because Redisson asks one for the others. */
 function natMapperLines(info: ConnectionInfo): string[] {
   const entries = allAddressMappings(info).map(
-    ({ inside, outside }) =>
+    ({ announced: inside, reachable: outside }) =>
       `Map.entry(${doubleQuoted(formatHostPort(inside))}, ${doubleQuoted(formatHostPort(outside))})`,
   );
   if (entries.length === 0) return [];
@@ -78,12 +78,12 @@ function natMapperLines(info: ConnectionInfo): string[] {
 /** Sentinel and cluster clients need no option: they keep asking who is master. */
 const LEAVE_OLD_MASTER_LINES = [
   '// Lets the client leave a master that has failed. By default, it checks its pooled connections only every 30 s.',
-  REDISSON.endpoint.timeout,
+  REDISSON_LIBRARY.endpointReconnectCode.timeout,
 ];
 
 const CLOSE_ON_READONLY_LINES = [
   '// Closes a connection that has stayed with the old master, so that a new one is opened.',
-  ...REDISSON.endpoint.readOnly.split('\n'),
+  ...REDISSON_LIBRARY.endpointReconnectCode.readOnlyErrorOption.split('\n'),
 ];
 
 const HOOK_IMPORTS = [

@@ -5,7 +5,7 @@ import {
 } from '../../core/model/client-environment';
 import { type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import { clientFailoverOptions, failoverComments, firstNodeAddress, joinCodeLines } from './common';
-import { LETTUCE } from './libraries/java-libraries';
+import { LETTUCE_LIBRARY } from './libraries/java-libraries';
 import { SPRING_WATCHDOG_BEAN_CODE, springPropertiesForLettuceCode } from './libraries/spring-boot-settings';
 
 /** A properties file is read as Latin-1, and Spring would expand `${…}` as a placeholder. */
@@ -23,7 +23,7 @@ const propertyLine = (name: string, value: string): string =>
  * DataRedisProperties and PemSslBundleProperties in https://github.com/spring-projects/spring-boot.
  */
 export function springBootCode(info: ConnectionInfo): string {
-  const failoverSettings = clientFailoverOptions(LETTUCE, info);
+  const failoverSettings = clientFailoverOptions(LETTUCE_LIBRARY, info);
   return joinCodeLines(
     '# application.properties for Spring Boot 3.5 and later.',
     ...(info.natMap.length > 0 ? NO_ADDRESS_MAP_COMMENT : []),
@@ -50,7 +50,7 @@ const NO_ADDRESS_MAP_COMMENT = [
   '# the topology with --clients host, or declare the ClientResources of the code for Lettuce as a bean.',
 ];
 
-const loginProperties = ({ user, password }: ConnectionInfo, prefix: string) => [
+const loginProperties = ({ user, requiresPassword: password }: ConnectionInfo, prefix: string) => [
   user !== undefined && propertyLine(`${prefix}username`, user),
   password && `spring.data.redis.${prefix}password=\${${PASSWORD_VARIABLE}}`,
 ];

@@ -12,7 +12,7 @@ import {
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { failoverOptionLines, indentLines, joinCodeLines } from './common';
-import { STACK_EXCHANGE } from './libraries/client-libraries';
+import { STACK_EXCHANGE_LIBRARY } from './libraries/client-libraries';
 
 /**
  * Code for StackExchange.Redis 2.6 and later; TLS needs 2.7. A Tunnel translates addresses
@@ -24,8 +24,8 @@ import { STACK_EXCHANGE } from './libraries/client-libraries';
 export function stackExchangeCode(info: ConnectionInfo): string {
   const addressMap = new Map(
     [...allAddressMappings(info), ...info.containerNatMap].map((one) => [
-      formatHostPort(one.inside),
-      one.outside,
+      formatHostPort(one.announced),
+      one.reachable,
     ]),
   );
   const hasAddressMap = addressMap.size > 0;
@@ -47,17 +47,17 @@ export function stackExchangeCode(info: ConnectionInfo): string {
     ...indentLines(4, [
       info.shape === 'sentinel' && `ServiceName = ${doubleQuoted(info.masterName)},`,
       info.user && `User = ${doubleQuoted(info.user)},`,
-      info.password && `Password = Environment.GetEnvironmentVariable("${PASSWORD_VARIABLE}"),`,
+      info.requiresPassword && `Password = Environment.GetEnvironmentVariable("${PASSWORD_VARIABLE}"),`,
       info.tls && 'Ssl = true,',
       hasAddressMap && 'Tunnel = new Mapping(),',
-      `${STACK_EXCHANGE.name} = ${doubleQuoted(GENERATED_CLIENT_NAME)},`,
-      ...failoverOptionLines(STACK_EXCHANGE, info),
+      `${STACK_EXCHANGE_LIBRARY.name} = ${doubleQuoted(GENERATED_CLIENT_NAME)},`,
+      ...failoverOptionLines(STACK_EXCHANGE_LIBRARY, info),
     ]),
     '};',
     info.tls && `options.TrustIssuer(Environment.GetEnvironmentVariable("${CA_FILE_VARIABLE}")!);`,
     'await using var redis = await ConnectionMultiplexer.ConnectAsync(options);',
     'var db = redis.GetDatabase();',
-    !info.readOnly && 'await db.StringSetAsync("greeting", "hello");',
+    !info.isUserReadOnly && 'await db.StringSetAsync("greeting", "hello");',
     'Console.WriteLine(await db.StringGetAsync("greeting"));',
     ...(hasAddressMap ? tunnelClassLines(addressMap) : []),
   );

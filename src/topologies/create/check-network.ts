@@ -5,7 +5,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { poll } from '../../core/wait';
 import type { NodeHandle } from '../nodes/node-handle';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { firstOnEachMachine } from './placement';
 
 type ProbedNode = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'readExitReason'>;
@@ -27,8 +27,8 @@ export async function checkSwarmNetwork(
 ): Promise<void> {
   const onePerMachine = firstOnEachMachine([...newNodes, ...runningNodes]);
   if (onePerMachine.length < 2) return;
-  operation.step(text('Checking the network between {0} machines', onePerMachine.length));
-  await settleAll(
+  operation.reportStep(text('Checking the network between {0} machines', onePerMachine.length));
+  await awaitAllThenThrow(
     onePerMachine.flatMap((to, i) => {
       const others = [...onePerMachine.slice(i + 1), ...onePerMachine.slice(0, i)].slice(0, 2);
       return newNodes.includes(to)
@@ -54,7 +54,7 @@ async function assertNodeReachesNode(
     );
     return why === undefined || (await hasExited()) ? undefined : why;
   };
-  const pollOptions = { timeoutMs: REACHABILITY_TIMEOUT_MS, everyMs: 250, signal };
+  const pollOptions = { timeoutMs: REACHABILITY_TIMEOUT_MS, intervalMs: 250, signal };
   const why = await poll(whyUnreachable, (reason) => reason === undefined, pollOptions);
   if (why === undefined) return;
   throw new Failure(

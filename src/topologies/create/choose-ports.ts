@@ -64,7 +64,7 @@ export async function findFreePortRangeStart(
   const usedPorts = knownUsedPorts ?? (await listTakenPorts(engine));
   let rangeStart = from;
   for (let port = from; port <= highest; port++) {
-    const isInUse = usedPorts.has(port) || (engine.local && !(await isHostPortFree(port)));
+    const isInUse = usedPorts.has(port) || (engine.isLocal && !(await isHostPortFree(port)));
     if (isInUse) rangeStart = port + 1;
     else if (port - rangeStart + 1 >= count) return rangeStart;
   }
@@ -131,7 +131,7 @@ export async function removeAndWaitForPortRelease(
   removeContainers: () => Promise<unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  const portsBefore = engine.local ? [...(await listTakenPorts(engine, signal))] : [];
+  const portsBefore = engine.isLocal ? [...(await listTakenPorts(engine, signal))] : [];
   await removeContainers();
   if (portsBefore.length === 0) return;
   const portsAfter = await listTakenPorts(engine, signal);
@@ -146,7 +146,7 @@ export async function removeAndWaitForPortRelease(
  */
 export async function allocateSparePorts(
   engine: Engine,
-  { id, name, nodes, joining = [], missing }: TopologySnapshot,
+  { id, name, nodes, joiningNodes: joining = [], missingParts: missing }: TopologySnapshot,
   kind: 'data' | 'sentinels',
   count: number,
 ): Promise<AddressAllocation> {

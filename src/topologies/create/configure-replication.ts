@@ -3,8 +3,8 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
-import { NoRoute } from '../../core/redis/dial';
-import { isLoadingError, NoReply, NotRedis } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { isLoadingError, NoReplyError, NotRedisError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
@@ -73,7 +73,7 @@ export async function waitForLinkUp(
         `${replica.name}: role ${info.get('role')}, link ${info.get('master_link_status') ?? 'none'}`,
       );
     },
-    { signal, timeoutMs, everyMs: 15 },
+    { signal, timeoutMs, pollIntervalMs: 15 },
   );
 }
 
@@ -130,7 +130,8 @@ export async function waitForServer(
       } catch (error) {
         // The engine accepts connections to a published port even while no server is behind it, and then breaks them.
         const isTransient =
-          [NoRoute, NoReply, NotRedis].some((kind) => error instanceof kind) || isLoadingError(error);
+          [NoRouteError, NoReplyError, NotRedisError].some((kind) => error instanceof kind) ||
+          isLoadingError(error);
         if (!isTransient) throw error;
         const why = await node.readExitReason();
         if (why === undefined) return new ConditionNotMet(`${node.name}: ${errorMessage(error)}`);
@@ -144,6 +145,6 @@ export async function waitForServer(
         });
       }
     },
-    { signal, timeoutMs, everyMs: 15 },
+    { signal, timeoutMs, pollIntervalMs: 15 },
   );
 }

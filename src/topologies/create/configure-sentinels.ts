@@ -54,14 +54,14 @@ export async function makeSentinelMonitorMaster(
   login: Login | undefined,
 ): Promise<void> {
   const { name, quorum } = spec;
-  const [masterReply] = await sentinel.connection.batch([['SENTINEL', 'MASTER', name]]);
+  const [masterReply] = await sentinel.connection.runAllSettled([['SENTINEL', 'MASTER', name]]);
   const commands: string[][] = [];
   if (masterReply instanceof ServerError)
     commands.push(['SENTINEL', 'MONITOR', name, master.address, String(master.port), String(quorum)]);
   if (login) commands.push(sentinelAuthCommand(name, login));
   for (const [field, option] of SENTINEL_OPTIONS_BY_SPEC_FIELD)
     commands.push(['SENTINEL', 'SET', name, option, String(spec[field])]);
-  await sentinel.connection.runAll(commands);
+  await sentinel.connection.runAllOrThrow(commands);
 }
 
 /**
@@ -79,7 +79,7 @@ export async function introduceSentinels(
 ): Promise<void> {
   const identities = await Promise.all(
     sentinels.map(async (sentinel) => {
-      const [id, masterReply] = await sentinel.connection.batch([
+      const [id, masterReply] = await sentinel.connection.runAllSettled([
         ['SENTINEL', 'MYID'],
         ['SENTINEL', 'MASTER', masterName],
       ]);
@@ -118,11 +118,11 @@ export async function introduceSentinels(
       ).filter((message) => message !== undefined);
       if (missingPeerMessages.length === 0) return true;
       // A sentinel that has not subscribed yet misses the hello messages, which is likely only at first.
-      if (round < 10 || round % 8 === 0) await master.connection.batch(hellos);
+      if (round < 10 || round % 8 === 0) await master.connection.runAllSettled(hellos);
       round++;
       return new ConditionNotMet(missingPeerMessages.join('; '));
     },
-    { signal, timeoutMs: DISCOVERY_TIMEOUT_MS, everyMs: 15 },
+    { signal, timeoutMs: DISCOVERY_TIMEOUT_MS, pollIntervalMs: 15 },
   );
 }
 
@@ -152,7 +152,7 @@ interface RemonitorCommands {
   /** Forgets the master with this name and monitors the one at this address, with the same quorum. */
   readonly master: (ip: string, port: number) => string[][];
   /** The remaining settings: timeouts, scripts and login. */
-  readonly settings: readonly string[][];
+  readonly settingCommands: readonly string[][];
 }
 
 /**
@@ -176,6 +176,6 @@ export async function readRemonitorCommands(
       ['SENTINEL', 'REMOVE', name],
       ['SENTINEL', 'MONITOR', name, ip, String(port), quorum],
     ],
-    settings: login ? [sentinelAuthCommand(name, login), ...setCommands] : setCommands,
+    settingCommands: login ? [sentinelAuthCommand(name, login), ...setCommands] : setCommands,
   };
 }

@@ -7,7 +7,7 @@ import type { Spec } from '../../core/model/spec';
 import type { NodeHandle } from '../nodes/node-handle';
 import { configureReplication, ServerExitedFailure, waitForServer } from './configure-replication';
 import { configureSentinels } from './configure-sentinels';
-import { formCluster, formWithClusterMeet } from './form-cluster';
+import { finishClusterFormation, formWithClusterMeet } from './form-cluster';
 
 /**
  * Connects the running servers as the spec requires. What is already configured stays as it is. Replicas and sentinels
@@ -39,13 +39,13 @@ export async function configureServers(
     case 'cluster':
       // From prepared nodes.conf files, or by commands where a server rejects them.
       try {
-        await formCluster(nodes, spec, operation);
+        await finishClusterFormation(nodes, spec, operation);
       } catch (error) {
         // A server rejects the file in various ways, up to crashing. If it exited for another reason, it will do so again.
         if (!(error instanceof ServerExitedFailure)) throw error;
         log.warn(`${error.message}: forming the cluster by commands`);
         await formWithClusterMeet(engine, nodes, spec, operation);
-        await formCluster(nodes, spec, operation);
+        await finishClusterFormation(nodes, spec, operation);
       }
   }
 }

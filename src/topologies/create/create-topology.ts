@@ -6,8 +6,8 @@ import { writeContainerFiles } from '../../core/docker/files/files';
 import { createNetwork, createTopologyNetwork } from '../../core/docker/networks/networks';
 import { createNetworkHolder } from '../../core/docker/networks/shared-network';
 import { createTemporaryMarkerVolume } from '../../core/docker/records/temporary-marks';
-import { LeaseLost } from '../../core/locks/lease';
-import { takeWorkLease, type WorkLease } from '../../core/locks/work-lease';
+import { LeaseLostError } from '../../core/locks/lease';
+import { type OperationLease, takeOperationLease } from '../../core/locks/operation-lease';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { createSubnetAddressLookup } from '../../core/model/addresses/subnets';
 import { assertChecksPassed } from '../../core/model/checks';
@@ -33,8 +33,8 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { buildTopologyLabels, type TopologyLabels } from '../../core/stored/labels';
 import { createRestoreLoaderUser } from '../lockout/lockout';
 import type { NodeHandle } from '../nodes/node-handle';
-import type { Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import type { OperationScope } from '../nodes/operation-scope';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { removeTopologyResources } from '../removal/remove-topology';
 import {
   assertImageSupportsTls,
@@ -69,16 +69,17 @@ const LEASE_RENEWAL_INTERVAL_MS = 500;
 export type InitialDataLoader = (topologyId: string, operation: OperationContext) => Promise<void>;
 
 /** Loading has left the servers unusable. The topology is created again, and its data is loaded by another method. */
-export class CreationRestartNeededFailure extends Failure {}
+export class RecreateTopologyFailure extends Failure {}
 
 /** The new nodes cannot be reached from here, although this machine seemed to be in the engine's networks. */
-class ContainersUnreachable extends Error {
+class ContainersUnreachableError extends Error {
   constructor(readonly specForHostClients: Spec) {
     super('containers cannot be reached from here');
   }
 }
 
-export interface CreationOptions extends Pick<NodeLaunchOptions, 'file' | 'temporary' | 'firstNodeHostPort'> {
+export interface CreationOptions
+  extends Pick<NodeLaunchOptions, 'topologyFileId' | 'isTemporary' | 'firstNodeHostPort'> {
   /** The new topology's id. */
   readonly id?: string;
   /** The machines of a Swarm that get nodes; by default, all that respond. */
@@ -97,7 +98,7 @@ export interface CreationOptions extends Pick<NodeLaunchOptions, 'file' | 'tempo
  * @throws Failure with the step, the node and the cause; Cancelled
  */
 export async function createTopology(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   spec: Spec,
   secrets: TopologySecrets,
   options: CreationOptions = {},
@@ -107,8 +108,8 @@ export async function createTopology(
     try {
       return await attemptCreation({ monitor, operation }, chosenSpec, secrets, options);
     } catch (error) {
-      if (error instanceof ContainersUnreachable) chosenSpec = error.specForHostClients;
-      else if (error instanceof CreationRestartNeededFailure && !hasStartedOver) hasStartedOver = true;
+      if (error instanceof ContainersUnreachableError) chosenSpec = error.specForHostClients;
+      else if (error instanceof RecreateTopologyFailure && !hasStartedOver) hasStartedOver = true;
       else throw error;
       monitor.log.warn(`creating ${spec.name} again: ${errorMessage(error)}`);
     }
@@ -116,7 +117,7 @@ export async function createTopology(
 }
 
 async function attemptCreation(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   requestedSpec: Spec,
   requestedSecrets: TopologySecrets,
   {
@@ -128,12 +129,12 @@ async function attemptCreation(
     ...launchOptions
   }: CreationOptions,
 ): Promise<{ id: string }> {
-  const { file, temporary } = launchOptions;
+  const { topologyFileId: file, isTemporary: temporary } = launchOptions;
   // A spec that was copied from another topology may say `seeded`, although no data is loaded into this one.
   const { seeded: _, ...unseeded } = requestedSpec;
   const spec: Spec = loadData ? { ...unseeded, seeded: true } : unseeded;
   const engine = await monitor.connect();
-  const targetMachines = machines ?? engine.machines;
+  const targetMachines = machines ?? engine.respondingMachineNames;
   assertValidSpec(monitor, targetMachines, spec);
   // A run has already fetched the image, for the container that holds its lease (topologies/temporary/run-lease.ts).
   if (!temporary) await ensureImage(engine, spec.image, operation);
@@ -141,12 +142,14 @@ async function attemptCreation(
   const externalHosts = findExternalHosts(engine, monitor.containerSettings());
   const secrets: TopologySecrets = {
     ...requestedSecrets,
-    ...(spec.auth === 'users' && { users: requestedSecrets.users ?? generateUserPasswords() }),
+    ...(spec.auth === 'users' && {
+      userPasswords: requestedSecrets.userPasswords ?? generateUserPasswords(),
+    }),
     ...(spec.tls && {
-      issuer: createCertificateAuthority({ id, name: spec.name }, monitor.now(), externalHosts),
+      certificateIssuer: createCertificateAuthority({ id, name: spec.name }, monitor.now(), externalHosts),
     }),
   };
-  const lease = await takeWorkLease(
+  const lease = await takeOperationLease(
     engine,
     id,
     monitor.log,
@@ -187,28 +190,29 @@ async function attemptCreation(
       const fullLaunchOptions = {
         ...launchOptions,
         ...(loaderUser ? withSeedLockoutInPlan(plan, loaderUser) : plan),
-        loader: loaderUser,
+        loaderLogin: loaderUser,
         topologyId: id,
         start: imageStartOptions,
-        containers: containerSettings,
+        containerSettings,
         additionId: undefined,
-        creator: lease.creator,
+        creatorLease: lease.creator,
       };
       return launchNodes(engine, fullLaunchOptions, secrets, operation, connections);
     };
     const [nodes] = await allOrFirstError([launch(), imageStartOptions]);
     await checkSwarmNetwork(engine, nodes, [], operation);
     await assertLockHeld();
-    if (leavesNodesUnconnected) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
+    if (leavesNodesUnconnected)
+      await awaitAllThenThrow(nodes.map((node) => waitForServer(node, operation.signal)));
     else {
-      if (nodes.length > 1) operation.step(text('Connecting {0} nodes', nodes.length));
+      if (nodes.length > 1) operation.reportStep(text('Connecting {0} nodes', nodes.length));
       await configureServers(engine, nodes, spec, loginForUser(secrets, 'sentinel'), operation, monitor.log);
-      operation.step(text('Checking that the topology is ready'));
+      operation.reportStep(text('Checking that the topology is ready'));
       assertChecksPassed(await runReadinessChecks(spec, nodes, VERIFICATION_TIMEOUT_MS, operation.signal));
       const [firstNode] = nodes;
       const address = firstNode && { host: firstNode.address, port: firstNode.port };
       const reachableSpec = await withHostClientsIfNeeded(monitor, requestedSpec, address);
-      if (reachableSpec !== requestedSpec) throw new ContainersUnreachable(reachableSpec);
+      if (reachableSpec !== requestedSpec) throw new ContainersUnreachableError(reachableSpec);
     }
     const createdContainers = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await assertLockHeld();
@@ -222,12 +226,12 @@ async function attemptCreation(
     isVerified = true;
     return { id };
   } catch (error) {
-    operation.step(text('Cleaning up'));
+    operation.reportStep(text('Cleaning up'));
     const remove = async (): Promise<void> => {
       await assertStillCreator(lease, id, spec.name);
       const removeAll = () => removeTopologyResources(engine, id);
       const needsPortsAgain =
-        error instanceof ContainersUnreachable || error instanceof CreationRestartNeededFailure;
+        error instanceof ContainersUnreachableError || error instanceof RecreateTopologyFailure;
       await (needsPortsAgain ? removeAndWaitForPortRelease(engine, removeAll, NEVER_ABORTED) : removeAll());
     };
     await rollBackCreation(remove, error, {
@@ -255,16 +259,16 @@ async function attemptCreation(
  * While this process was suspended, another may have finished the topology and stored data in it.
  * @throws LockLostFailure, Failure
  */
-async function assertStillCreator(lease: WorkLease, id: string, name: string): Promise<void> {
+async function assertStillCreator(lease: OperationLease, id: string, name: string): Promise<void> {
   await lease.assertHeld().catch((error: unknown) => {
-    throw error instanceof LeaseLost ? createLockLostFailure(id, name) : error;
+    throw error instanceof LeaseLostError ? createLockLostFailure(id, name) : error;
   });
 }
 
 function assertValidSpec(monitor: TopologyReader, machines: readonly string[], spec: Spec): void {
   const usedNames = monitor.store.topologies.map((t) => t.name);
   const problem = specProblems(spec, usedNames, machines).find((p) => p.severity === 'error');
-  if (problem) throw new Failure(text('{0} cannot be created', spec.name), { next: problem.what });
+  if (problem) throw new Failure(text('{0} cannot be created', spec.name), { next: problem.message });
 }
 
 /** Creates the network, and the plan with addresses in it. */
@@ -275,7 +279,7 @@ async function createNetworkAndPlan(
   operation: OperationContext,
 ): Promise<TopologyPlan> {
   const { spec } = layout;
-  operation.step(text('Creating the network {0}', spec.name));
+  operation.reportStep(text('Creating the network {0}', spec.name));
   const network = { name: spec.name, labels: buildTopologyLabels(labels), encrypted };
   const [addressAt, server] = await allOrFirstError([
     sharesNetworkNamespace(spec)
@@ -292,7 +296,7 @@ async function createNetworkAndPlan(
     });
   const addresses = Array.from({ length: nodeCount(spec) }, (_, i) => addressAt(i));
   const randomId = (): string => randomBytes(20).toString('hex');
-  return planTopology({ ...layout, id: labels.topology, server, addresses, randomId });
+  return planTopology({ ...layout, id: labels.topology, serverVersion: server, addresses, randomId });
 }
 
 /** Waits for both, so that nothing is still being created when the cleanup begins. */

@@ -45,7 +45,7 @@ export async function setUpTopology(
   password: string | undefined,
   operation: OperationContext,
   machines?: readonly string[],
-  creationOptions: Pick<CreationOptions, 'file' | 'loadData'> = {},
+  creationOptions: Pick<CreationOptions, 'topologyFileId' | 'loadData'> = {},
 ): Promise<string> {
   const { monitor, activity } = app;
   const startedAt = monitor.now();
@@ -76,7 +76,10 @@ export async function tearDownTopology(
   // A remark such as “it is now kept after its run” is true only if the removal fails.
   const remarks: Text[] = [];
   try {
-    const options = { progressTitle: text('Removing {0}', topology.name), effects: { removesAll: true } };
+    const options = {
+      progressTitle: text('Removing {0}', topology.name),
+      intendedEffects: { removesAll: true },
+    };
     const onRemark = (what: Text): void => void remarks.push(what);
     await runOperation(app, topology, options, { ...operation, onRemark }, (innerOperation) =>
       removeTopology({ monitor: app.monitor, operation: innerOperation }, topology.id),
@@ -93,11 +96,11 @@ function removeRestLater(app: Application, topology: TopologySnapshot): void {
   const { log, monitor } = app;
   const unsubscribe = monitor.store.subscribe(() => {
     const remainingTopology = monitor.store.get(topology.id);
-    if (remainingTopology?.nodes.some(({ container }) => container?.machineIsAway)) return;
+    if (remainingTopology?.nodes.some(({ container }) => container?.isMachineUnreachable)) return;
     unsubscribe();
     // Another process has removed the topology, or a different engine is in use.
     if (!remainingTopology) return;
-    tearDownTopology(app, topology, { signal: NEVER_ABORTED, step() {} }).catch(
+    tearDownTopology(app, topology, { signal: NEVER_ABORTED, reportStep() {} }).catch(
       warnOnError(log, `removing the rest of ${topology.name}`),
     );
   });

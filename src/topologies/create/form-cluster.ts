@@ -35,7 +35,7 @@ const stepTimeoutMs = (nodeCount: number) => 30_000 + 600 * nodeCount;
  * started as a replica takes over its shard (cluster-config.ts explains why). They do so one after another, each once
  * it has seen the previous one's epoch, so that no two masters end up with the same config epoch.
  */
-export async function formCluster(
+export async function finishClusterFormation(
   nodes: readonly NodeHandle[],
   spec: ClusterSpec,
   operation: OperationContext,
@@ -53,7 +53,9 @@ export async function formCluster(
       nodes.filter((node) => node.role === 'replica').map((node) => waitForLinkUp(node, operation.signal)),
     );
     await waitForReplicasListed(nodes, operation.signal);
-    await Promise.all(nodes.map((node) => node.connection.runAll(commandsAfterClusterFormation(spec))));
+    await Promise.all(
+      nodes.map((node) => node.connection.runAllOrThrow(commandsAfterClusterFormation(spec))),
+    );
     await Promise.all(nodes.map((node) => refreshTimeSeriesClusterMapOn(node.connection)));
   } catch (error) {
     throw withArpCacheAdvice(error, nodes.length);
@@ -73,7 +75,7 @@ async function waitForReplicasListed(nodes: readonly NodeHandle[], signal: Abort
   if (replicas.length === 0) return;
   // A WAIT for more replicas than there are sends them REPLCONF GETACK, which raises the offset without a write.
   const replies = await Promise.all(
-    masters.map((node) => node.connection.batch([['WAIT', `${nodes.length}`, '1']])),
+    masters.map((node) => node.connection.runAllSettled([['WAIT', `${nodes.length}`, '1']])),
   );
   // If the user's configuration has disabled WAIT, the offsets rise only with a write or the master's next ping.
   if (replies.flat().some((reply) => reply instanceof ServerError)) return;
@@ -85,7 +87,7 @@ async function waitForReplicasListed(nodes: readonly NodeHandle[], signal: Abort
       // next ping. If it fails or lacks the offset, as in Valkey, they still learn it from that ping.
       if (mastersStartAsReplicas(masters.length))
         await Promise.all(
-          replicas.map((node) => node.connection.batch([['PUBLISH', OFFSET_GOSSIP_CHANNEL, '']])),
+          replicas.map((node) => node.connection.runAllSettled([['PUBLISH', OFFSET_GOSSIP_CHANNEL, '']])),
         );
       const listedCounts = await Promise.all(pendingNodes.map(countListedNodes));
       pendingNodes = pendingNodes.filter((_, i) => (listedCounts[i] ?? 0) < nodes.length);
@@ -93,7 +95,7 @@ async function waitForReplicasListed(nodes: readonly NodeHandle[], signal: Abort
         ? true
         : new ConditionNotMet(`${joinNames(pendingNodes)}: CLUSTER SLOTS does not list all replicas yet`);
     },
-    { signal, timeoutMs: stepTimeoutMs(nodes.length), everyMs: 20 },
+    { signal, timeoutMs: stepTimeoutMs(nodes.length), pollIntervalMs: 20 },
   );
 }
 
@@ -125,7 +127,7 @@ async function waitForBusLinks(clusterNodes: readonly NodeHandle[], signal: Abor
         ? true
         : new ConditionNotMet(`${joinNames(pendingNodes)} have not heard from all other nodes yet`);
     },
-    { signal, timeoutMs: stepTimeoutMs(clusterNodes.length), everyMs: 10 },
+    { signal, timeoutMs: stepTimeoutMs(clusterNodes.length), pollIntervalMs: 10 },
   );
 }
 
@@ -146,12 +148,12 @@ async function takeOverShard(
       // seconds as a master.
       if (view.state !== 'ok' || view.currentEpoch < previousEpoch)
         return new ConditionNotMet(`${node.name}: cluster_state ${view.state}, epoch ${view.currentEpoch}`);
-      const reply = (await node.connection.batch([['CLUSTER', 'FAILOVER', 'TAKEOVER']]))[0];
+      const reply = (await node.connection.runAllSettled([['CLUSTER', 'FAILOVER', 'TAKEOVER']]))[0];
       return new ConditionNotMet(
         `${node.name}: ${reply instanceof ServerError ? reply.message : 'took over'}`,
       );
     },
-    { signal, timeoutMs, everyMs: 10 },
+    { signal, timeoutMs, pollIntervalMs: 10 },
   );
 }
 
@@ -171,7 +173,7 @@ export async function waitForClusterAgreement(
       );
       return signatures.size === 1 ? true : new ConditionNotMet(`${signatures.size} different opinions`);
     },
-    { signal, timeoutMs: stepTimeoutMs(nodes.length), everyMs: 20 },
+    { signal, timeoutMs: stepTimeoutMs(nodes.length), pollIntervalMs: 20 },
   );
 }
 
@@ -200,7 +202,7 @@ export async function formWithClusterMeet(
   spec: ClusterSpec,
   operation: OperationContext,
 ): Promise<void> {
-  operation.step(text('Forming the cluster with CLUSTER MEET'));
+  operation.reportStep(text('Forming the cluster with CLUSTER MEET'));
   await Promise.all(nodes.map((node) => restartWithEmptyNodesConf(engine, node, operation.signal)));
   await Promise.all(nodes.map((node) => waitForServer(node, operation.signal)));
   const slots = splitSlotsEvenly(spec.masters);
@@ -239,7 +241,9 @@ async function restartWithEmptyNodesConf(
 async function meetAll(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
   const [first, ...others] = nodes;
   if (!first) return;
-  await first.connection.batch(others.map((node) => ['CLUSTER', 'MEET', node.address, String(node.port)]));
+  await first.connection.runAllSettled(
+    others.map((node) => ['CLUSTER', 'MEET', node.address, String(node.port)]),
+  );
   await waitUntil(
     text('waiting for the nodes to discover each other'),
     async () => {
@@ -252,7 +256,7 @@ async function meetAll(nodes: readonly NodeHandle[], signal: AbortSignal): Promi
         ? true
         : new ConditionNotMet(`${joinNames(pendingNodes)} do not know all other nodes yet`);
     },
-    { signal, timeoutMs: MEET_TIMEOUT_MS, everyMs: 50 },
+    { signal, timeoutMs: MEET_TIMEOUT_MS, pollIntervalMs: 50 },
   );
 }
 

@@ -20,7 +20,7 @@ import { preloadIoredis } from '../../core/redis/open-client';
 import { buildNodeLabels, OFF_LOOPBACK_LABELS } from '../../core/stored/labels';
 import { buildNodeVolumeLabels } from '../../core/stored/node-volumes';
 import type { NodeHandle } from '../nodes/node-handle';
-import { forEachLimit, settleAll } from '../nodes/wait';
+import { awaitAllThenThrow, forEachLimit } from '../nodes/wait';
 import {
   type ImageStartOptions,
   SERVER_GID,
@@ -37,24 +37,24 @@ export interface NodeLaunchOptions {
   readonly topologyId: string;
   readonly spec: Spec;
   /** Identifies the topology file it is created from, if any. */
-  readonly file?: string | undefined;
+  readonly topologyFileId?: string | undefined;
   /** The image to run, if it is not what the spec's tag means now. */
   readonly image?: string | undefined;
   readonly network: string;
   readonly nodes: readonly PlannedNode[];
   readonly start: ImageStartOptions | Promise<ImageStartOptions>;
   /** Resource limits of the containers, and the address their ports are published on. */
-  readonly containers: ContainerSettings;
+  readonly containerSettings: ContainerSettings;
   /** Id of the addition to an existing topology; undefined when creating a topology. */
   readonly additionId: string | undefined;
-  /** The lease under which the nodes are created (core/locks/work-lease.ts). */
-  readonly creator: string;
+  /** The lease under which the nodes are created (core/locks/operation-lease.ts). */
+  readonly creatorLease: string;
   /** Whether the topology belongs to a run. The next run removes it if this process is killed. */
-  readonly temporary?: boolean;
+  readonly isTemporary?: boolean;
   /** The port on which the first node is published, if its own has to stay free on the host. */
   readonly firstNodeHostPort?: number | undefined;
   /** The only user who may read and write, if the nodes start with a lockout (seed-lockout.ts). */
-  readonly loader?: Login | undefined;
+  readonly loaderLogin?: Login | undefined;
 }
 
 /**
@@ -79,7 +79,7 @@ export async function launchNodes(
         )
       ).facts
     : undefined;
-  const publishedOn = networkHolder?.publishedOn ?? options.containers.publishOn;
+  const publishedOn = networkHolder?.publishedHostIp ?? options.containerSettings.publishOn;
   const limitCreation = pLimit(networkHolder ? MAX_CONCURRENT_LAUNCHES : MAX_CONCURRENT_CREATIONS);
   let startedCount = 0;
   // A new holder starts while the containers are created, which then have no network to set up.
@@ -88,14 +88,16 @@ export async function launchNodes(
   );
   const launched = forEachLimit(options.nodes, MAX_CONCURRENT_LAUNCHES, async (node) => {
     const id = await limitCreation(() => {
-      operation.step(text('Starting {0} ({1} of {2})', node.name, ++startedCount, options.nodes.length));
+      operation.reportStep(
+        text('Starting {0} ({1} of {2})', node.name, ++startedCount, options.nodes.length),
+      );
       return createNodeContainer(engine, options, node, networkHolder?.id, operation.signal);
     });
     const sharedNetwork = await networkHolderStarted;
     await startContainer(engine, id, operation.signal);
     const { address: ip, container: name } = node;
     const publishedPort = hostPortOverride(options, node) ?? node.port;
-    const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
+    const container = { id, name, ip, networkId, publishedPort, publishedHostIp: publishedOn, sharedNetwork };
     const joiningNode = { ...node, container };
     handles.set(
       node,
@@ -104,12 +106,12 @@ export async function launchNodes(
         joiningNode,
         secrets,
         connections,
-        secrets.issuer?.certificate,
-        options.loader,
+        secrets.certificateIssuer?.certificate,
+        options.loaderLogin,
       ),
     );
   });
-  await settleAll<unknown>([networkHolderStarted, launched, preloadIoredis()]);
+  await awaitAllThenThrow<unknown>([networkHolderStarted, launched, preloadIoredis()]);
   return options.nodes.flatMap((node) => handles.get(node) ?? []);
 }
 
@@ -125,7 +127,7 @@ async function ensureNetworkHolderStarted(
   signal: AbortSignal,
 ): Promise<ContainerFacts['sharedNetwork']> {
   return {
-    holder: name,
+    holderName: name,
     ip: state === 'created' ? await startNewNetworkHolder(engine, id, network, signal) : ip,
   };
 }
@@ -148,7 +150,7 @@ export function connectToNewNode(
 ): NodeHandle {
   const { name, role, shard, machine, port, container } = node;
   const login = loaderUser && role !== 'sentinel' ? loaderUser : adminLogin(secrets, role);
-  const tls = caCertificate === undefined ? undefined : { authority: caCertificate, name: container.name };
+  const tls = caCertificate === undefined ? undefined : { caCertificate, name: container.name };
   const target = buildServerTarget(
     engine,
     node,
@@ -178,9 +180,14 @@ async function createNodeContainer(
   holderId: string | undefined,
   signal: AbortSignal,
 ): Promise<string> {
-  const { spec, topologyId, network, containers } = options;
+  const { spec, topologyId, network, containerSettings: containers } = options;
   const startOptions = await options.start;
-  const topology = { topology: topologyId, name: spec.name, file: options.file, machine: node.machine };
+  const topology = {
+    topology: topologyId,
+    name: spec.name,
+    file: options.topologyFileId,
+    machine: node.machine,
+  };
   const labels = buildNodeLabels({
     ...topology,
     shape: spec.shape,
@@ -191,7 +198,7 @@ async function createNodeContainer(
     port: node.port,
     nodes: options.nodes.length,
     addition: options.additionId,
-    creator: options.creator,
+    creator: options.creatorLease,
     spec,
   });
   const hostPort = hostPortOverride(options, node);
@@ -203,14 +210,14 @@ async function createNodeContainer(
       command: node.command,
       labels: {
         ...labels,
-        ...(options.temporary && TEMPORARY_CONTAINER_LABELS),
+        ...(options.isTemporary && TEMPORARY_CONTAINER_LABELS),
         ...(hostPort && OFF_LOOPBACK_LABELS),
       },
       ...(holderId
         ? { joinNetworkOf: holderId }
         : {
             network: { name: network, ip: node.address, aliases: [node.name] },
-            publish: [{ port: node.port, hostIp: containers.publishOn, hostPort }],
+            publishedPorts: [{ port: node.port, hostIp: containers.publishOn, hostPort }],
           }),
       ...startOptions.runsAs,
       // Sentinels load no modules.
@@ -241,7 +248,7 @@ async function createNodeContainer(
   const folders = [...new Set(node.files.map((f) => posix.dirname(f.name)))]
     .filter((path) => path !== '.')
     .map((path) => ({ path, mode: 0o700, ...owner }));
-  const markerFiles = options.temporary ? [temporaryMarkerFile(containerId)] : [];
+  const markerFiles = options.isTemporary ? [temporaryMarkerFile(containerId)] : [];
   await writeContainerFiles(engine, containerId, DATA_DIR, [...files, ...markerFiles], { folders, signal });
   return containerId;
 }

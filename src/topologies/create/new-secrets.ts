@@ -20,5 +20,5 @@ export function createSecrets({ auth, name }: Spec, password = generatePassword(
   if (auth === 'none') return {};
   const problem = passwordProblem(password);
   if (problem) throw new Failure(text('{0} cannot be created', name), { next: problem });
-  return auth === 'users' ? { users: { ...generateUserPasswords(), app: password } } : { password };
+  return auth === 'users' ? { userPasswords: { ...generateUserPasswords(), app: password } } : { password };
 }

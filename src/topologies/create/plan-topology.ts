@@ -3,7 +3,7 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import type { TopologySecrets } from '../../core/model/secrets';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
-import { newClusterLines, nodesConfText } from '../server-config/cluster-config';
+import { initialNodesConfLines, nodesConfText } from '../server-config/cluster-config';
 import {
   confFileName,
   dataNodeConf,
@@ -83,7 +83,7 @@ export interface TopologyPlanInput {
   readonly id: string;
   readonly spec: Spec;
   readonly secrets: TopologySecrets;
-  readonly server: ServerVersion;
+  readonly serverVersion: ServerVersion;
   /** One address per node on the topology's network, in the order of {@link nodeSpecsOf}. */
   readonly addresses: readonly string[];
   /** The machines of a Swarm; none for a single engine. */
@@ -109,7 +109,7 @@ export function planTopology(input: TopologyPlanInput): TopologyPlan {
   const isCluster = spec.shape === 'cluster';
   const confLines =
     isCluster && !input.leavesNodesUnconnected
-      ? newClusterLines(placedNodes, spec.masters, input.randomId)
+      ? initialNodesConfLines(placedNodes, spec.masters, input.randomId)
       : [];
   const nodeTimeoutMs = isCluster && input.leavesNodesUnconnected ? spec.nodeTimeoutMs : undefined;
   const nodes = placedNodes.map((placedNode, i): PlannedNode => {
@@ -118,7 +118,7 @@ export function planTopology(input: TopologyPlanInput): TopologyPlan {
     if (!confLine) return node;
     const conf = {
       name: 'nodes.conf',
-      content: nodesConfText(confLines, confLine.id, input.server, spec.tls === true),
+      content: nodesConfText(confLines, confLine.id, input.serverVersion, spec.tls === true),
     };
     return { ...node, files: [...node.files, conf] };
   });
@@ -138,7 +138,12 @@ export interface AddressedNode extends NodeSpec {
  */
 export function planNode(
   node: AddressedNode,
-  { id, spec, secrets, server }: Pick<TopologyPlanInput, 'id' | 'spec' | 'secrets' | 'server'>,
+  {
+    id,
+    spec,
+    secrets,
+    serverVersion: server,
+  }: Pick<TopologyPlanInput, 'id' | 'spec' | 'secrets' | 'serverVersion'>,
   nodeTimeoutMs?: number,
 ): PlannedNode {
   const isSentinel = node.role === 'sentinel';
@@ -151,8 +156,10 @@ export function planNode(
     volume: `${node.container}-${id.slice(0, 8)}`,
     files: [
       { name: confFileName(isSentinel), content },
-      ...(secrets.users ? [{ name: USERS_FILE, content: formatUsersFile(secrets.users) }] : []),
-      ...(spec.tls ? tlsFiles(node, secrets.issuer) : []),
+      ...(secrets.userPasswords
+        ? [{ name: USERS_FILE, content: formatUsersFile(secrets.userPasswords) }]
+        : []),
+      ...(spec.tls ? tlsFiles(node, secrets.certificateIssuer) : []),
     ],
     command: serverStartCommand(server, isSentinel),
   };

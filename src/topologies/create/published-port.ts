@@ -3,7 +3,7 @@ import type { ServerAddress } from '../../core/model/addresses/server-url';
 import { errorMessage } from '../../core/model/failure';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp, type ServerTarget } from '../../core/redis/dial';
-import { RouteProofs, readFirstReply } from '../../core/redis/route-proofs';
+import { readFirstReply, VerifiedRoutes } from '../../core/redis/route-proofs';
 import { startTls } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 
@@ -13,7 +13,7 @@ import { timeLimits } from '../../core/time-limits';
  * @throws Failure if the certificates for TLS are not available
  */
 export async function serverRepliesAt(target: ServerTarget, { host, port }: ServerAddress): Promise<boolean> {
-  const identity = await target.tls?.();
+  const identity = await target.readTlsIdentity?.();
   let socket: Duplex | undefined;
   try {
     socket = await dialTcp(host, port);
@@ -29,10 +29,14 @@ export async function serverRepliesAt(target: ServerTarget, { host, port }: Serv
 
 /** @returns undefined if the address is proven to lead to this very server; otherwise the cause, which may be empty */
 export async function whyAddressIsUnverified(
-  { address: _, ...target }: ServerTarget,
+  { containerAddress: _, ...target }: ServerTarget,
   address: ServerAddress,
 ): Promise<string | undefined> {
-  using connection = new NodeConnection({ ...target, published: address, routeProofs: new RouteProofs() });
+  using connection = new NodeConnection({
+    ...target,
+    publishedAddress: address,
+    verifiedRoutes: new VerifiedRoutes(),
+  });
   try {
     await connection.run(['PING']);
     return connection.route === 'published' ? undefined : '';

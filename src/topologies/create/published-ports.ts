@@ -14,7 +14,7 @@ import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor
 import { hasLocalBridgeInterface, type ServerTarget } from '../../core/redis/dial';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { serverRepliesAt, whyAddressIsUnverified } from './published-port';
 
 /** How long the first port may take. Lima checks for new ports every three seconds. */
@@ -25,7 +25,7 @@ const OTHER_PORTS_TIMEOUT_MS = 15_000;
 
 interface PublishedPortProbe {
   readonly target: ServerTarget;
-  readonly published: PublishedAddress;
+  readonly publishedAddress: PublishedAddress;
   /** Whether its server has only just started. */
   readonly hasJustStarted: boolean;
 }
@@ -36,36 +36,45 @@ interface PublishedPortProbe {
  * @throws Failure if only some ports of a topology of ours answer; Cancelled
  */
 export async function waitForPublishedPorts(
-  { monitor, operation: { signal, step } }: Work<RedisServerAccess & EngineAccess>,
+  { monitor, operation: { signal, reportStep: step } }: OperationScope<RedisServerAccess & EngineAccess>,
   topologyId: string,
 ): Promise<void> {
   const engine = await monitor.connect();
   const nodes = monitor.store.get(topologyId)?.nodes ?? [];
   // Docker itself publishes a port before its container starts.
-  if (!engine.local || nodes.some(({ container }) => hasLocalBridgeInterface(container?.networkId))) return;
-  const topology = await monitor.query(topologyId);
+  if (!engine.isLocal || nodes.some(({ container }) => hasLocalBridgeInterface(container?.networkId))) return;
+  const topology = await monitor.queryNodesOrThrow(topologyId);
   const isCreatedByUs = topology.origin === 'created';
   // Other people's servers need not listen where their ports lead.
   const ports = publishedPortProbes(monitor, topology).filter(
     ({ hasJustStarted }) => isCreatedByUs || hasJustStarted,
   );
-  let silentPorts = await pollSilentPorts(0, ports, signal);
-  if (silentPorts.length === 0) return;
+  let unresponsivePorts = await pollUnresponsivePorts(0, ports, signal);
+  if (unresponsivePorts.length === 0) return;
   if (
-    silentPorts.length === ports.length &&
+    unresponsivePorts.length === ports.length &&
     (ports.some(({ hasJustStarted }) => !hasJustStarted) || (await isThisProcessInContainerOf(engine)))
   )
     return;
 
   step(text('Waiting until {0} is ready', topology.name));
-  silentPorts = await pollSilentPorts(scaleTimeout(FIRST_PORT_TIMEOUT_MS), silentPorts, signal);
-  const answeringPort = ports.find((port) => !silentPorts.includes(port));
-  if (silentPorts.length === 0 || !isCreatedByUs || !answeringPort) return;
+  unresponsivePorts = await pollUnresponsivePorts(
+    scaleTimeout(FIRST_PORT_TIMEOUT_MS),
+    unresponsivePorts,
+    signal,
+  );
+  const answeringPort = ports.find((port) => !unresponsivePorts.includes(port));
+  if (unresponsivePorts.length === 0 || !isCreatedByUs || !answeringPort) return;
   // The server that has answered may be a Redis that is installed on this machine.
-  if ((await whyAddressIsUnverified(answeringPort.target, answeringPort.published)) !== undefined) return;
-  silentPorts = await pollSilentPorts(scaleTimeout(OTHER_PORTS_TIMEOUT_MS), silentPorts, signal);
-  if (silentPorts.length === 0) return;
-  const addresses = silentPorts.map(({ published }) => published.address).join(', ');
+  if ((await whyAddressIsUnverified(answeringPort.target, answeringPort.publishedAddress)) !== undefined)
+    return;
+  unresponsivePorts = await pollUnresponsivePorts(
+    scaleTimeout(OTHER_PORTS_TIMEOUT_MS),
+    unresponsivePorts,
+    signal,
+  );
+  if (unresponsivePorts.length === 0) return;
+  const addresses = unresponsivePorts.map(({ publishedAddress: published }) => published.address).join(', ');
   throw new Failure(
     text(
       '{0} is running, but some of its addresses cannot be reached from this machine: {1}',
@@ -95,33 +104,34 @@ export async function waitForPublishedPortsOrNotify(
 
 function publishedPortProbes(
   monitor: RedisServerAccess,
-  { engine, nodes }: TopologySnapshot,
+  { engineId: engine, nodes }: TopologySnapshot,
 ): PublishedPortProbe[] {
-  return nodes.flatMap(({ id, container, answer }) => {
+  return nodes.flatMap(({ id, container, pollResult }) => {
     const target = monitor.targetTo(id);
     const published = findPublishedAddress(engine, container);
-    if (!target || !published || published.onlyOn !== undefined || !('server' in answer)) return [];
+    if (!target || !published || published.onlyOnMachine !== undefined || !('server' in pollResult))
+      return [];
     return {
       target,
-      published,
-      hasJustStarted: (answer.server.uptimeSeconds ?? 0) * 1000 < 2 * scaleTimeout(FIRST_PORT_TIMEOUT_MS),
+      publishedAddress: published,
+      hasJustStarted: (pollResult.server.uptimeSeconds ?? 0) * 1000 < 2 * scaleTimeout(FIRST_PORT_TIMEOUT_MS),
     };
   });
 }
 
 /** Polls until all ports have answered, or the time is up. @returns the ports that have not answered */
-async function pollSilentPorts(
+async function pollUnresponsivePorts(
   timeoutMs: number,
   ports: readonly PublishedPortProbe[],
   signal: AbortSignal,
 ): Promise<readonly PublishedPortProbe[]> {
-  let silentPorts = ports;
+  let unresponsivePorts = ports;
   for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(100, signal)) {
     const isLastAttempt = performance.now() >= deadline;
     const replies = await Promise.all(
-      silentPorts.map(({ target, published }) => serverRepliesAt(target, published)),
+      unresponsivePorts.map(({ target, publishedAddress: published }) => serverRepliesAt(target, published)),
     );
-    silentPorts = silentPorts.filter((_, index) => !replies[index]);
-    if (silentPorts.length === 0 || isLastAttempt) return silentPorts;
+    unresponsivePorts = unresponsivePorts.filter((_, index) => !replies[index]);
+    if (unresponsivePorts.length === 0 || isLastAttempt) return unresponsivePorts;
   }
 }

@@ -22,7 +22,7 @@ export async function findSearchModuleWarning(
   const [node] = topology.nodes.filter((one) => claimedSlotsOf(one).length > 0);
   if (!node || topology.nodes.length === 1 || announcedClientLocation(topology) !== 'host') return undefined;
   if (isLoopback(hostOf(node) ?? '')) return undefined;
-  const [modules] = await (await monitor.connectionTo(node.id)).batch([['MODULE', 'LIST']]);
+  const [modules] = await (await monitor.connectionTo(node.id)).runAllSettled([['MODULE', 'LIST']]);
   if (!searchVersionNeedsRelay(searchVersionIn(modules) ?? 0)) return undefined;
   if (await startLoopbackRelay(await monitor.connect(), requireContainer(node).id, signal)) return undefined;
   return text('{0} {1}', SEARCH_MODULE_HANGS_MESSAGE, SEARCH_MODULE_HANGS_ADVICE);

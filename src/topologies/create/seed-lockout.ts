@@ -14,12 +14,12 @@ import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { readAclUsers, runCommandBatches } from '../lockout/admit-clients';
 import {
   aclCommandRules,
-  denyDataRules,
+  aclRulesDenyingData,
   endLockoutCommands,
   type RestoreLoaderUser,
 } from '../lockout/lockout';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import type { TopologyPlan } from './plan-topology';
 
 export const withSeedLockoutInPlan = (plan: TopologyPlan, loader: RestoreLoaderUser): TopologyPlan => ({
@@ -41,8 +41,8 @@ export async function endSeedLockout(
   loader: RestoreLoaderUser,
 ): Promise<void> {
   monitor.credentials.overrideLogin(topologyId, undefined);
-  await monitor.relist();
-  await settleAll(
+  await monitor.relistTopologies();
+  await awaitAllThenThrow(
     dataNodes(requireTopologyExists(monitor.store.get(topologyId))).map(async (node) => {
       monitor.resetConnection(node);
       using connection = openDedicatedConnection(monitor, node);
@@ -64,7 +64,7 @@ export const canLockOutClients = ({ extraConfig }: Spec): boolean =>
 const ALLOW_ALL_RULES = '~* &* +@all';
 
 /** Sentinels need SCRIPT KILL. */
-const DENY_RULES = [...denyDataRules(undefined), '+script|kill'].join(' ');
+const DENY_RULES = [...aclRulesDenyingData(undefined), '+script|kill'].join(' ');
 
 /** Makes a data node's configuration keep applications from the data, and give the loader all rights. */
 function withSeedLockout(conf: string, { auth }: Spec, loader: RestoreLoaderUser): string {

@@ -4,7 +4,7 @@ import { formatDuration } from '../../core/model/format';
 import { serverLacks } from '../../core/model/images/server-capabilities';
 import { versionInImageTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
-import type { AbsentMachine } from '../../core/model/snapshot';
+import type { UnreachableMachine } from '../../core/model/snapshot';
 import {
   type AppRights,
   type ClusterSpec,
@@ -102,7 +102,7 @@ export function formatMilliseconds(ms: number): string {
  */
 export function specWarnings(spec: Spec, publishOn: string, machines?: readonly string[]): Text[] {
   return [
-    ...specProblems(spec, [], machines).map(({ what }) => what),
+    ...specProblems(spec, [], machines).map(({ message: what }) => what),
     ...networkExposureWarnings(spec, publishOn),
   ];
 }
@@ -213,7 +213,7 @@ export function describeTopologySize(size: TopologySize): Text {
 export function describeNodesPerMachine(
   spec: Spec,
   machines: readonly string[],
-  absentMachines: readonly AbsentMachine[] = [],
+  absentMachines: readonly UnreachableMachine[] = [],
 ): Text[] {
   const nodes = assignNodesToMachines(nodeSpecsOf(spec), machines);
   const rolesOn = (machine: string): Text =>
@@ -226,7 +226,7 @@ export function describeNodesPerMachine(
   return [...machineLines, ...absentMachines.map(describeAbsentMachine)];
 }
 
-const describeAbsentMachine = ({ name, address, state }: AbsentMachine): Text =>
+const describeAbsentMachine = ({ name, address, state }: UnreachableMachine): Text =>
   state === 'unreachable'
     ? text(
         '{0}: no nodes, because no working Docker context (such as {1}) points to this machine',
@@ -246,7 +246,7 @@ export function describeSizeRequirements(spec: Spec): Text {
 export function topologySizeWarnings(spec: Spec): Text | undefined {
   const warnings = specProblems(spec, []).filter((p) => p.severity === 'warning');
   return joinTexts(
-    warnings.map((p) => p.what),
+    warnings.map((p) => p.message),
     ' ',
   );
 }

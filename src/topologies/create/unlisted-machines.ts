@@ -11,7 +11,7 @@ const unlistedServers = (topology: TopologySnapshot): ServerAddress[] =>
 
 /** The machines of a Swarm whose containers could not be listed, if the labels or the servers know of further nodes. */
 export function unlistedMachinesWithNodes(topology: TopologySnapshot): readonly string[] {
-  const { unseenMachines, absentMachines = [] } = topology;
+  const { machinesDownAtConnect: unseenMachines, unreachableMachines: absentMachines = [] } = topology;
   if (unseenMachines) return unseenMachines;
   const unlistedMachines = absentMachines.filter(({ state }) => state !== 'silent').map(({ name }) => name);
   return unlistedMachines.length > 0 && unlistedServers(topology).length > 0 ? unlistedMachines : [];
@@ -32,8 +32,10 @@ export function mayBeCreatedNode({ spec, nodes }: TopologySnapshot, { port }: Se
 }
 
 /** Whether a machine of a Swarm is up, and merely has no Docker context. */
-export const lacksDockerContext = ({ absentMachines = [] }: TopologySnapshot, machine: string): boolean =>
-  absentMachines.some(({ name, state }) => name === machine && state === 'unreachable');
+export const lacksDockerContext = (
+  { unreachableMachines: absentMachines = [] }: TopologySnapshot,
+  machine: string,
+): boolean => absentMachines.some(({ name, state }) => name === machine && state === 'unreachable');
 
 /**
  * An unlisted machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, which is no

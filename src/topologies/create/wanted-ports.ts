@@ -38,7 +38,7 @@ export const isPortRequested = (spec: Spec, requirements: PortRequirements, port
   });
 
 /** The named fields for which a topology has other ports. */
-export const movedPortFields = (
+export const reassignedPortFields = (
   requestedSpec: Spec,
   requirements: PortRequirements,
   actualSpec: Spec,
@@ -49,12 +49,12 @@ export const movedPortFields = (
   );
 
 /** Tells which ports a topology has in place of the preferred ones. */
-export const movedPortRemarks = (
+export const reassignedPortRemarks = (
   requestedSpec: Spec,
   requirements: PortRequirements,
   actualSpec: Spec,
 ): Text[] =>
-  movedPortFields(requestedSpec, requirements, actualSpec).map((field) => {
+  reassignedPortFields(requestedSpec, requirements, actualSpec).map((field) => {
     const requestedRange = portRangeOf(requestedSpec, field);
     return text(
       'The ports in the file ({0}) are not all free, so {1} has {2} instead. A program that has them built in would reach another server.',
@@ -80,7 +80,7 @@ async function assertRequiredPortsKept(
   requirements: PortRequirements,
   specWithFreePorts: Spec,
 ): Promise<void> {
-  const field = movedPortFields(spec, requirements, specWithFreePorts).find(
+  const field = reassignedPortFields(spec, requirements, specWithFreePorts).find(
     (one) => requirements[one] === 'required',
   );
   if (!field) return;
@@ -120,7 +120,7 @@ export async function withPortsForRun(
   const specWithFreePorts = await withFreePorts(app, withRandomPorts(spec, requirements, excludedFirstPorts));
   const remainingRequirements = withoutPreferredPorts(
     requirements,
-    movedPortFields(spec, requirements, specWithFreePorts),
+    reassignedPortFields(spec, requirements, specWithFreePorts),
   );
   if (Object.keys(remainingRequirements).length < Object.keys(requirements).length)
     return withPortsForRun(app, spec, remainingRequirements, excludedFirstPorts);

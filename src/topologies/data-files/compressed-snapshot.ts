@@ -4,12 +4,12 @@
  * may have changed since it was written.
  */
 
-export type SnapshotCodec = 'lz4' | 'zstd';
+export type RdbCompressionCodec = 'lz4' | 'zstd';
 
 export const COMPRESSION_ENVELOPE_BYTES = 7;
 
 /** The envelope's magic, version, codec, reserved byte and kind of stream, then the magic of the codec's frame. */
-const SIGNATURES: Readonly<Record<SnapshotCodec, string>> = {
+const SIGNATURES: Readonly<Record<RdbCompressionCodec, string>> = {
   lz4: 'VCS\x01\x01\x00\x01\x04\x22\x4d\x18',
   zstd: 'VCS\x01\x02\x00\x01\x28\xb5\x2f\xfd',
 };
@@ -28,7 +28,7 @@ export const hasCompressionEnvelope = (beginning: Uint8Array): boolean =>
 
 /** The facts needed to find the blocks of a frame, and its end. Sizes are in bytes. */
 export interface CompressionFrame {
-  readonly codec: SnapshotCodec;
+  readonly codec: RdbCompressionCodec;
   readonly hasChecksum: boolean;
   /** The position of the first block in the file. */
   readonly firstBlockOffset: number;

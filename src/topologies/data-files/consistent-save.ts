@@ -14,10 +14,10 @@ import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { type ConnectedServer, keyCountsByDatabase, sum } from '../nodes/keyspace';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { pauseWrites, type WritePause } from '../write-pause/pause-writes';
 
-export interface SnapshotServer extends ConnectedServer {
+export interface RdbSaveServer extends ConnectedServer {
   /** Set for a replica that is saved by itself, and for a master whose writes are paused already. */
   readonly needsNoPause?: boolean;
 }
@@ -36,8 +36,8 @@ const FORK_TIMEOUT_MS = 1500;
  * @returns the numbers of keys in the started snapshots, in the order of the masters
  * @throws Failure, Cancelled; writes have been resumed by then
  */
-export async function startSimultaneousSnapshots(
-  masters: readonly SnapshotServer[],
+export async function startSimultaneousBgsaves(
+  masters: readonly RdbSaveServer[],
   log: Log,
   signal: AbortSignal,
 ): Promise<{ savedKeyCounts: number[]; pausedMs: number }> {
@@ -63,14 +63,14 @@ export async function startSimultaneousSnapshots(
 
 /** Pauses writes on all masters while `action` runs, and always resumes them. */
 async function whileWritesArePaused<T>(
-  masters: readonly SnapshotServer[],
+  masters: readonly RdbSaveServer[],
   log: Log,
   action: () => Promise<T>,
 ): Promise<T> {
   const mastersToPause = masters.filter(({ needsNoPause }) => !needsNoPause);
   const pauses: WritePause[] = [];
   try {
-    await settleAll(
+    await awaitAllThenThrow(
       mastersToPause.map(async (master) => pauses.push(await pauseWrites(master, 'pause', log))),
     );
     const result = await action();
@@ -83,7 +83,7 @@ async function whileWritesArePaused<T>(
 
 /** Rejects the result if a pause may have expired: one master could have accepted writes that the others lack. */
 function assertStillPaused(pauses: readonly WritePause[]): void {
-  if (performance.now() < Math.min(...pauses.map(({ until: end }) => end))) return;
+  if (performance.now() < Math.min(...pauses.map(({ expiresAtMs: end }) => end))) return;
   throw new Failure(
     text('The servers took too long to start their snapshots, so the backup would be inconsistent'),
     {
@@ -93,8 +93,8 @@ function assertStillPaused(pauses: readonly WritePause[]): void {
   );
 }
 
-async function startSnapshot({ connection }: SnapshotServer): Promise<number | ServerError> {
-  const [bgsaveReply, info, size] = await connection.batch(
+async function startSnapshot({ connection }: RdbSaveServer): Promise<number | ServerError> {
+  const [bgsaveReply, info, size] = await connection.runAllSettled(
     [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
     FORK_TIMEOUT_MS,
   );
@@ -108,7 +108,7 @@ async function startSnapshot({ connection }: SnapshotServer): Promise<number | S
 
 /** Waits until a server is neither saving nor rewriting. */
 export async function waitUntilNotSaving(
-  { name, connection }: SnapshotServer,
+  { name, connection }: RdbSaveServer,
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
@@ -118,7 +118,7 @@ export async function waitUntilNotSaving(
       const busyField = BUSY_FIELDS.find((field) => Number(info.get(field) ?? 0) > 0);
       return busyField === undefined ? true : new ConditionNotMet(`${name}: ${busyField}`);
     },
-    { signal, timeoutMs: IDLE_TIMEOUT_MS, everyMs: 100 },
+    { signal, timeoutMs: IDLE_TIMEOUT_MS, pollIntervalMs: 100 },
   );
 }
 
@@ -133,7 +133,7 @@ export const isSavingOrRewriting = (info: ReadonlyMap<string, string>): boolean 
   BUSY_FIELDS.some((field) => Number(info.get(field)) > 0);
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
-export const SNAPSHOT_WRITE_TIMEOUT_MS = 900_000;
+export const RDB_SAVE_TIMEOUT_MS = 900_000;
 
 /** How long to wait for a file that is no longer needed, in ms. */
 const CLEANUP_TIMEOUT_MS = 30_000;
@@ -147,9 +147,9 @@ export interface DumpFileLocation {
 }
 
 /** Where a server saves its snapshot. @throws Failure when it does not report it */
-export async function readDumpFileLocation({ name, connection }: SnapshotServer): Promise<DumpFileLocation> {
+export async function readDumpFileLocation({ name, connection }: RdbSaveServer): Promise<DumpFileLocation> {
   const settingNames = ['dir', 'dbfilename', 'save'];
-  const replies = await connection.batch(settingNames.map((option) => ['CONFIG', 'GET', option]));
+  const replies = await connection.runAllSettled(settingNames.map((option) => ['CONFIG', 'GET', option]));
   const [folder, file, save] = replies.map((reply) => {
     if (Array.isArray(reply) && typeof reply[1] === 'string') return reply[1];
     throw new Failure(text('{0} did not report where it stores its data', name), {
@@ -164,8 +164,8 @@ export async function readDumpFileLocation({ name, connection }: SnapshotServer)
  * @returns when it was, by the server's clock in seconds.
  * @throws Failure, Cancelled
  */
-export async function waitForSnapshot(master: SnapshotServer, signal: AbortSignal): Promise<number> {
-  const info = await waitForBgsaveEnd(master, signal, SNAPSHOT_WRITE_TIMEOUT_MS);
+export async function waitForBgsave(master: RdbSaveServer, signal: AbortSignal): Promise<number> {
+  const info = await waitForBgsaveEnd(master, signal, RDB_SAVE_TIMEOUT_MS);
   if (info.get('rdb_last_bgsave_status') === 'ok') return Number(info.get('rdb_last_save_time'));
   throw new Failure(text('{0} could not write its snapshot', master.name), {
     why: `rdb_last_bgsave_status:${info.get('rdb_last_bgsave_status')}`,
@@ -176,7 +176,7 @@ export async function waitForSnapshot(master: SnapshotServer, signal: AbortSigna
 
 /** A server's INFO once it is writing no snapshot. */
 function waitForBgsaveEnd(
-  master: SnapshotServer,
+  master: RdbSaveServer,
   signal: AbortSignal,
   timeoutMs: number,
 ): Promise<InfoFields> {
@@ -187,11 +187,11 @@ function waitForBgsaveEnd(
       ? new ConditionNotMet(`${master.name} is still writing`)
       : info;
   };
-  return waitUntil(what, poll, { signal, timeoutMs, everyMs: 50 });
+  return waitUntil(what, poll, { signal, timeoutMs, pollIntervalMs: 50 });
 }
 
 /** @throws Failure when the server has saved again since, so that the file is from another moment */
-export async function assertNoNewerSnapshot(master: SnapshotServer, writtenAt: number): Promise<void> {
+export async function assertNoNewerRdbSave(master: RdbSaveServer, writtenAt: number): Promise<void> {
   const info = await readPersistenceInfo(master);
   if (Number(info.get('rdb_last_save_time')) === writtenAt && info.get('rdb_bgsave_in_progress') === '0')
     return;
@@ -211,7 +211,7 @@ export async function assertNoNewerSnapshot(master: SnapshotServer, writtenAt: n
 export async function removeDumpUnlessSavePoints(
   engine: Engine,
   containerId: string,
-  master: SnapshotServer,
+  master: RdbSaveServer,
   { folder, file, hasSavePoints }: DumpFileLocation,
   log: Log,
 ): Promise<void> {
@@ -230,12 +230,12 @@ export async function removeDumpUnlessSavePoints(
 }
 
 /** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
-export async function tryStartSnapshot({ connection }: SnapshotServer): Promise<void> {
+export async function tryStartBgsave({ connection }: RdbSaveServer): Promise<void> {
   await connection.run(['BGSAVE']).catch(ignoreErrors(isInstanceOf(ServerError)));
 }
 
 /** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
-export const lastSaveSucceeded = async (master: SnapshotServer): Promise<boolean> =>
+export const lastSaveSucceeded = async (master: RdbSaveServer): Promise<boolean> =>
   (await readPersistenceInfo(master)).get('rdb_last_bgsave_status') === 'ok';
 
 /** How long a server is asked again for a snapshot that fails. One that is being written may take longer. ms */
@@ -246,19 +246,19 @@ const SAVE_RETRY_TIMEOUT_MS = 10_000;
  * @returns whether that was necessary
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function retryFailedSave(master: SnapshotServer): Promise<boolean> {
+export async function retryFailedSave(master: RdbSaveServer): Promise<boolean> {
   if (await lastSaveSucceeded(master)) return false;
   return waitUntil(
     text('{0}: waiting for the snapshot to be written', master.name),
     async () => {
       await waitUntilNotSaving(master, NEVER_ABORTED);
       if (await lastSaveSucceeded(master)) return true;
-      await tryStartSnapshot(master);
+      await tryStartBgsave(master);
       return new ConditionNotMet('rdb_last_bgsave_status:err');
     },
     { signal: NEVER_ABORTED, timeoutMs: SAVE_RETRY_TIMEOUT_MS },
   );
 }
 
-const readPersistenceInfo = async ({ connection }: SnapshotServer): Promise<InfoFields> =>
+const readPersistenceInfo = async ({ connection }: RdbSaveServer): Promise<InfoFields> =>
   parseInfo(String(await connection.run(['INFO', 'persistence'])));

@@ -8,7 +8,7 @@ import type { RedisCommand } from '../nodes/commands';
 import { type ConnectedServer, queryInfo, sendAllOrThrow } from '../nodes/keyspace';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { readConfigValues } from '../servers/node-config';
-import { SNAPSHOT_WRITE_TIMEOUT_MS, type SnapshotServer, waitUntilNotSaving } from './consistent-save';
+import { RDB_SAVE_TIMEOUT_MS, type RdbSaveServer, waitUntilNotSaving } from './consistent-save';
 
 const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
 
@@ -20,7 +20,7 @@ const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function compactAppendOnlyFile(
-  server: SnapshotServer,
+  server: RdbSaveServer,
   pauseCommands: readonly RedisCommand[],
 ): Promise<void> {
   const { connection } = server;
@@ -80,7 +80,7 @@ export async function waitUntilPersisted(
   };
   await waitUntil(text('{0} writes its data to disk', server.name), poll, {
     signal,
-    timeoutMs: SNAPSHOT_WRITE_TIMEOUT_MS,
+    timeoutMs: RDB_SAVE_TIMEOUT_MS,
   });
 }
 
@@ -88,7 +88,7 @@ export async function waitUntilPersisted(
 export async function removeAppendOnlyFile(
   engine: Engine,
   containerId: string,
-  { name, connection }: SnapshotServer,
+  { name, connection }: RdbSaveServer,
 ): Promise<void> {
   const names = ['appenddirname', 'appendfilename'];
   const values = await readConfigValues(connection, ['dir', ...names]);

@@ -13,7 +13,7 @@ import {
 } from './compressed-snapshot';
 
 /** The first bytes of a snapshot, uncompressed, or why they are unknown. */
-export type SnapshotHeader =
+export type RdbHeader =
   | { readonly bytes: Buffer; readonly whyUnreadable?: undefined }
   | { readonly bytes?: undefined; readonly whyUnreadable: string };
 
@@ -24,18 +24,18 @@ const HEADER_BYTES = 2048;
 const COMPRESSED_BYTES = 136 * 1024;
 
 /** @returns undefined if there is no such file. @throws Failure, Cancelled */
-export async function readSnapshotHeader(
+export async function readRdbHeader(
   engine: Engine,
   containerId: string,
   path: string,
   signal?: AbortSignal,
-): Promise<SnapshotHeader | undefined> {
+): Promise<RdbHeader | undefined> {
   const fileStart = await readFileBeginning(engine, containerId, path, signal, COMPRESSED_BYTES);
-  return fileStart && decodeSnapshotHeader(fileStart);
+  return fileStart && decodeRdbHeader(fileStart);
 }
 
 /** Checksums are not verified: that is up to the server that loads the file. */
-export async function decodeSnapshotHeader(file: Buffer): Promise<SnapshotHeader> {
+export async function decodeRdbHeader(file: Buffer): Promise<RdbHeader> {
   if (!hasCompressionEnvelope(file)) return { bytes: file.subarray(0, HEADER_BYTES) };
   const frame = parseCompressionFrame(file);
   if (!frame)

@@ -2,7 +2,7 @@ import { parseServerLog } from '../../core/model/parse/parse-log';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 
 /** A snapshot without keys or replication id: the header, the end mark, and a checksum of 0, which is not verified. */
-export const EMPTY_SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
+export const EMPTY_RDB = `REDIS0009\xff${'\0'.repeat(8)}`;
 
 /** Logged when a master forks to write a snapshot for a replica, and by the replica when it hears of that. */
 const SYNC_STARTED_MESSAGE = /Starting BGSAVE for SYNC with target: disk|Full resync from (master|primary)/;
@@ -18,7 +18,7 @@ const SYNC_TIME_TOLERANCE_MS = 5000;
  * have saved it, or put it there, on purpose.
  * @param beginning the first bytes of the snapshot
  */
-export function isSnapshotLeftBySync(beginning: Buffer, log: string): boolean {
+export function isRdbLeftBySync(beginning: Buffer, log: string): boolean {
   const lines = log.split('\n').filter((line) => SYNC_STARTED_MESSAGE.test(line) || SAVED_MESSAGE.test(line));
   const entries = parseServerLog(lines.join('\n'));
   const lastSyncIndex = entries.findLastIndex(({ message }) => SYNC_STARTED_MESSAGE.test(message));

@@ -20,7 +20,7 @@ import { findFreeName } from '../../core/model/validate-spec';
 import { type NodesConfLine, nodesConfText, splitSlotsEvenly } from '../server-config/cluster-config';
 import { dataNodeConf, SENTINEL_OPTIONS_BY_SPEC_FIELD } from '../server-config/server-config';
 import { portConfigLines } from '../server-config/tls';
-import { currentSpecOf, isCompleteAndConnected } from './current-spec';
+import { currentSpecOf, isFullySetUp } from './current-spec';
 
 /** A node to create elsewhere. */
 export interface ExportBlueprintNode {
@@ -49,18 +49,18 @@ export interface ExportBlueprint {
   readonly subnet: string;
   readonly nodes: readonly ExportBlueprintNode[];
   /** The container that publishes all ports, if the nodes share its network. */
-  readonly holder?: { readonly name: string; readonly image: string };
+  readonly networkHolder?: { readonly name: string; readonly image: string };
   /** Whether its servers require a password. */
-  readonly password: boolean;
+  readonly requiresPassword: boolean;
   /** Modules that its data nodes would load twice after a CONFIG REWRITE. */
-  readonly modules: BundledModules | undefined;
+  readonly bundledModules: BundledModules | undefined;
   /** Replaces the image's entry point on data nodes; undefined: they use the image's own. */
   readonly entryPoint: readonly string[] | undefined;
   /** What the user `app` may do; undefined in topologies without users. */
   readonly appRights: AppRights | undefined;
   /** Whether servers accept only TLS. */
   readonly tls: boolean;
-  readonly server: ServerVersion;
+  readonly serverVersion: ServerVersion;
   readonly sentinel: ExportedSentinelSettings;
 }
 
@@ -70,28 +70,34 @@ export type ExportedSentinelSettings = Required<
 
 /** The facts about a topology that its snapshot does not contain. */
 interface BlueprintOptions
-  extends Pick<ExportBlueprint, 'server' | 'password'>,
-    Partial<Pick<ExportBlueprint, 'name' | 'modules' | 'entryPoint'>> {
+  extends Pick<ExportBlueprint, 'serverVersion' | 'requiresPassword'>,
+    Partial<Pick<ExportBlueprint, 'name' | 'bundledModules' | 'entryPoint'>> {
   /** Replaces {@link blueprintSpec}. */
   readonly spec?: Spec;
   /** New published ports by old ones; ports not listed stay the same. */
-  readonly ports?: ReadonlyMap<number, number>;
+  readonly publishedPortMap?: ReadonlyMap<number, number>;
   /** Added to the configuration of data nodes. */
   readonly moduleConf?: string;
 }
 
 export const blueprintSpec = (snapshot: TopologySnapshot): Spec =>
-  (!isCompleteAndConnected(snapshot) && snapshot.spec) || currentSpecOf(snapshot);
+  (!isFullySetUp(snapshot) && snapshot.spec) || currentSpecOf(snapshot);
 
 /**
  * The blueprint of a topology in its current state: who is master, who replicates whom, who serves which slots, and
  * which addresses clients are given. Nodes that have yet to be connected get the roles that they were created for.
  */
 export function buildExportBlueprint(snapshot: TopologySnapshot, options: BlueprintOptions): ExportBlueprint {
-  const { ports, server, password, modules, entryPoint } = options;
+  const {
+    publishedPortMap: ports,
+    serverVersion: server,
+    requiresPassword: password,
+    bundledModules: modules,
+    entryPoint,
+  } = options;
   const { name = toDockerName(snapshot.name), moduleConf = '', spec = blueprintSpec(snapshot) } = options;
   const { shards: currentShards, sentinels } = topologyStructure(snapshot);
-  const plannedShards = isCompleteAndConnected(snapshot) ? undefined : intendedShards(snapshot);
+  const plannedShards = isFullySetUp(snapshot) ? undefined : intendedShards(snapshot);
   const shards = plannedShards ?? currentShards;
   const slotsOf = (master: NodeSnapshot) =>
     (snapshot.shape === 'cluster' && plannedShards?.find((shard) => shard.master === master)?.slots) ||
@@ -123,7 +129,9 @@ export function buildExportBlueprint(snapshot: TopologySnapshot, options: Bluepr
     name,
     shape: snapshot.shape,
     subnet,
-    ...(sharesNetworkNamespace(spec) && { holder: { name: networkHolderName(name), image: spec.image } }),
+    ...(sharesNetworkNamespace(spec) && {
+      networkHolder: { name: networkHolderName(name), image: spec.image },
+    }),
     nodes: [
       ...shards.flatMap(({ master, replicas }) => [
         ...(master ? [toBlueprintNode(master, 'master')] : []),
@@ -131,18 +139,18 @@ export function buildExportBlueprint(snapshot: TopologySnapshot, options: Bluepr
       ]),
       ...sentinels.map((s) => toBlueprintNode(s, 'sentinel')),
     ],
-    password,
-    modules,
+    requiresPassword: password,
+    bundledModules: modules,
     entryPoint,
     appRights: spec.auth === 'users' ? (spec.appRights ?? DEFAULT_APP_RIGHTS) : undefined,
     tls: spec.tls === true,
-    server,
+    serverVersion: server,
     sentinel: exportedSentinelSettingsOf(snapshot, spec),
   };
 }
 
 /** Whether its nodes need `cluster-bus-port-protected-mode no` if their image turns out to be Redis 8.12 or later. */
-export const mayNeedBusSetting = ({ shape, tls, server }: ExportBlueprint): boolean =>
+export const mayNeedBusProtectionOff = ({ shape, tls, serverVersion: server }: ExportBlueprint): boolean =>
   shape === 'cluster' && !tls && server.product === 'redis';
 
 /** Turns a name into a valid Docker name. Discovered topologies can have names such as `shop (cache)`. */
@@ -226,7 +234,9 @@ export function exportedNodeConfigFiles(blueprint: ExportBlueprint, randomId: ()
     const line = lines.find((l) => l.address === node.address && l.port === node.port);
     return [
       file('redis.conf', `${node.conf}${replicaOfLine(blueprint, node)}`),
-      ...(line ? [file('nodes.conf', nodesConfText(lines, line.id, blueprint.server, blueprint.tls))] : []),
+      ...(line
+        ? [file('nodes.conf', nodesConfText(lines, line.id, blueprint.serverVersion, blueprint.tls))]
+        : []),
     ];
   });
 }
@@ -315,7 +325,7 @@ export function intendedShards(topology: TopologySnapshot): IntendedShard[] {
   const shardNumbers = [...new Set(nodes.map(({ shard }) => shard))];
   return splitSlotsEvenly(shardNumbers.length).flatMap((slots, i) => {
     const shardNodes = nodes.filter(({ shard }) => shard === shardNumbers[i]);
-    const master = shardNodes.find(({ intended }) => intended === 'master') ?? shardNodes[0];
+    const master = shardNodes.find(({ intendedRole: intended }) => intended === 'master') ?? shardNodes[0];
     return master ? [{ master, replicas: shardNodes.filter((node) => node !== master), slots: [slots] }] : [];
   });
 }

@@ -16,7 +16,7 @@ import {
   type ExportBlueprintNode,
   type ExportedFile,
   exportedNodeConfigFiles,
-  mayNeedBusSetting,
+  mayNeedBusProtectionOff,
 } from './blueprint';
 
 /** Creates and starts an exported topology; to be run in the export folder. */
@@ -72,9 +72,9 @@ for file in /seed/*.conf; do
   chmod 600 "$copy.new"
   mv "$copy.new" "$copy"
 done
-${mayNeedBusSetting(blueprint) ? `${PLAIN_BUS_COMMENT}\n${adaptBusProtectedModeCommand('"$1"', '"$2"')}\n` : ''}# The image makes the server give up root, but may leave what it finds here to root.
+${mayNeedBusProtectionOff(blueprint) ? `${PLAIN_BUS_COMMENT}\n${adaptBusProtectedModeCommand('"$1"', '"$2"')}\n` : ''}# The image makes the server give up root, but may leave what it finds here to root.
 if [ "$(id -u)" = 0 ]; then chown -R "$(stat -c %u:%g .)" .; fi
-${blueprint.modules ? `${DUPLICATE_MODULES_COMMENT}\n${removeBundledModulesCommand(blueprint.modules.from, '"$2"')}\n` : ''}# Images other than the official ones may have no such script.
+${blueprint.bundledModules ? `${DUPLICATE_MODULES_COMMENT}\n${removeBundledModulesCommand(blueprint.bundledModules.modulePaths, '"$2"')}\n` : ''}# Images other than the official ones may have no such script.
 command -v docker-entrypoint.sh > /dev/null || exec "$@"
 exec docker-entrypoint.sh "$@"
 `;
@@ -107,7 +107,7 @@ function composeYaml(blueprint: ExportBlueprint): string {
 const yamlKey = (name: string): string =>
   /^(\d.*|true|false|yes|no|on|off|y|n|null)$/i.test(name) ? quoteComposeString(name) : name;
 
-function holderServiceLines({ holder, nodes }: ExportBlueprint): string[] {
+function holderServiceLines({ networkHolder: holder, nodes }: ExportBlueprint): string[] {
   if (!holder) return [];
   return [
     '  # All nodes share this network, so the addresses that sentinels hand out work on this machine too.',
@@ -128,7 +128,7 @@ const networkLines = ({ address, port, publishedPort }: ExportBlueprintNode): st
 ];
 
 function serviceLines(
-  { password, server, tls, holder }: ExportBlueprint,
+  { requiresPassword: password, serverVersion: server, tls, networkHolder: holder }: ExportBlueprint,
   node: ExportBlueprintNode,
 ): string[] {
   const { name, image, role } = node;
@@ -150,7 +150,7 @@ function serviceLines(
 }
 
 /** Each kind of server has its own secret. */
-const secretNames = ({ password, shape }: ExportBlueprint): string[] =>
+const secretNames = ({ requiresPassword: password, shape }: ExportBlueprint): string[] =>
   password ? ['redis', ...(shape === 'sentinel' ? ['sentinel'] : [])] : [];
 
 const secretPath = (name: string): string => `secrets/${name}.conf`;
@@ -175,11 +175,11 @@ function secretLines(
   isSentinel: boolean,
   secrets: TopologySecrets | undefined,
 ): string[] {
-  const { shape, server, appRights: rights } = blueprint;
+  const { shape, serverVersion: server, appRights: rights } = blueprint;
   const masterName = quoteConfigArg(blueprint.sentinel.masterName);
   if (rights) {
-    const passwords = secrets?.users ?? samePasswordForAllUsers(PASSWORD_PLACEHOLDER);
-    return aclUserConfigLines({ shape, server, rights, passwords }, isSentinel, masterName);
+    const passwords = secrets?.userPasswords ?? samePasswordForAllUsers(PASSWORD_PLACEHOLDER);
+    return aclUserConfigLines({ shape, server, appRights: rights, passwords }, isSentinel, masterName);
   }
   const password = secrets?.password ?? PASSWORD_PLACEHOLDER;
   if (!isSentinel) return requirepassConfigLines(password, shape);

@@ -1,6 +1,6 @@
 import { announcedClientLocation } from '../../core/model/connection-info';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
-import { awaitsManualWiring } from '../../core/model/manual-mode';
+import { awaitsManualSetup } from '../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type ClusterSpec, convertToShape, defaultSpec, type Spec } from '../../core/model/spec';
 import { topologyStructure, usesTls } from '../../core/model/topology';
@@ -45,17 +45,20 @@ export function currentSpecOf(snapshot: TopologySnapshot): Spec {
 
 /** A topology with the nodes whose containers were removed, as nodes that do not respond. */
 export const withMissingNodes = (snapshot: TopologySnapshot): TopologySnapshot =>
-  snapshot.missing
-    ? { ...snapshot, nodes: [...snapshot.nodes, ...snapshot.missing.nodes].sort((a, b) => a.index - b.index) }
+  snapshot.missingParts
+    ? {
+        ...snapshot,
+        nodes: [...snapshot.nodes, ...snapshot.missingParts.nodes].sort((a, b) => a.index - b.index),
+      }
     : snapshot;
 
 /** Until its nodes exist and are connected, they do not show what a topology is meant to be. */
-export const isCompleteAndConnected = (snapshot: TopologySnapshot): boolean =>
-  snapshot.state === 'complete' && !awaitsManualWiring(snapshot);
+export const isFullySetUp = (snapshot: TopologySnapshot): boolean =>
+  snapshot.state === 'complete' && !awaitsManualSetup(snapshot);
 
 /** Like {@link currentSpecOf}, but for what a topology is meant to be, even if only a part of it exists. */
 export const intendedSpec = (snapshot: TopologySnapshot): Spec =>
-  (!isCompleteAndConnected(snapshot) && snapshot.spec) || currentSpecOf(withMissingNodes(snapshot));
+  (!isFullySetUp(snapshot) && snapshot.spec) || currentSpecOf(withMissingNodes(snapshot));
 
 /**
  * The field `clients`, if the addresses that the nodes announce have changed since creation; otherwise an empty object.

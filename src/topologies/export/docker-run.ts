@@ -26,7 +26,7 @@ export function dockerRunLines(
       : '';
   return [
     commandLine('docker', 'network', 'create', ...(subnet ? ['--subnet', subnet] : []), name),
-    ...nodes.filter(hasContainer).map(({ container, port, intended }) => {
+    ...nodes.filter(hasContainer).map(({ container, port, intendedRole: intended }) => {
       const { ip, image, publishedPort = port } = container;
       const networkArgs = [
         '--network',

@@ -10,7 +10,7 @@ import { requireContainer, topologyStructure } from '../../core/model/topology';
 import { findFreeName } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findFreePorts, highestUsablePort } from '../create/choose-ports';
-import type { Task } from '../nodes/task';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readSpecIfNeverUsed } from '../rebuild/interrupted-creation';
 import { readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { createCertificateAuthority } from '../tls/authority';
@@ -64,13 +64,14 @@ export async function readExportBlueprint(
   const firstNode = requireTopologyExists(snapshot.nodes[0]);
   const topology = withPlaceholderContainers(snapshot, firstNode);
   const unresponsiveNode = [...snapshot.nodes, ...unreplacedMissingMasters(topology)].find(
-    (n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel',
+    (n) => n.pollResult.kind !== 'data' && n.pollResult.kind !== 'sentinel',
   );
   if (unresponsiveNode)
     throw new Failure(
       text('{0} cannot be exported: {1} is not responding', topology.name, unresponsiveNode.name),
       {
-        why: unresponsiveNode.answer.kind === 'unreachable' ? unresponsiveNode.answer.cause : undefined,
+        why:
+          unresponsiveNode.pollResult.kind === 'unreachable' ? unresponsiveNode.pollResult.cause : undefined,
         next: text('Start all its nodes first.'),
       },
     );
@@ -82,20 +83,20 @@ export async function readExportBlueprint(
     spec,
     // Compose prefixes everything it creates with the project's name, but a script's containers would clash with these.
     name: format === 'script' ? findFreeName(toDockerName(topology.name), namesInUse(monitor)) : undefined,
-    ports: await findFreePorts(engine, publishedPorts, highestUsablePort(topology.shape)),
-    server: await readServerVersion(engine, image, signal),
-    modules,
+    publishedPortMap: await findFreePorts(engine, publishedPorts, highestUsablePort(topology.shape)),
+    serverVersion: await readServerVersion(engine, image, signal),
+    bundledModules: modules,
     entryPoint: exportedEntryPoint,
     moduleConf,
-    password: (await monitor.credentials.loginOf(topologyId, 'app')) !== undefined,
+    requiresPassword: (await monitor.credentials.loginOf(topologyId, 'app')) !== undefined,
   });
   return { ...blueprint, remarks };
 }
 
 /** Gives each node whose container was removed a container like that of `templateNode`, so that it is exported too. */
 function withPlaceholderContainers(topology: TopologySnapshot, templateNode: NodeSnapshot): TopologySnapshot {
-  if (!topology.missing) return topology;
-  const nodes = topology.missing.nodes.map(({ remains: { containerName: name }, ...node }) => ({
+  if (!topology.missingParts) return topology;
+  const nodes = topology.missingParts.nodes.map(({ leftoverVolume: { containerName: name }, ...node }) => ({
     ...node,
     container: { ...requireContainer(templateNode), id: name, name, ip: undefined, publishedPort: node.port },
   }));
@@ -108,23 +109,27 @@ function unreplacedMissingMasters(topology: TopologySnapshot): NodeSnapshot[] {
   const allShardsHaveMaster = shards.every(({ master }) => master !== undefined);
   if (allShardsHaveMaster && (topology.shape !== 'cluster' || slotOwners(topology).unservedCount === 0))
     return [];
-  return [...(topology.missing?.nodes ?? [])].filter(({ intended }) => intended !== 'sentinel');
+  return [...(topology.missingParts?.nodes ?? [])].filter(
+    ({ intendedRole: intended }) => intended !== 'sentinel',
+  );
 }
 
 /** The spec for a topology file that creates what a topology is meant to be. @throws Failure, Cancelled */
-export async function specToExport(task: Task<EngineMonitor>): Promise<Spec> {
-  const { monitor, topology } = task;
+export async function specToExport(scope: TopologyOperationScope<EngineMonitor>): Promise<Spec> {
+  const { monitor, topology } = scope;
   const { spec, state, nodes } = topology;
   if (!spec && nodes.length === 0) assertActionPossible(topology, 'export');
   // Only the volumes show whether the missing nodes were never created. Reading them is not worth downloading the
   // image.
   const canReadVolumes = spec && state === 'partial' && (await hasImage(await monitor.connect(), spec.image));
-  return (canReadVolumes && (await readSpecIfNeverUsed(task))) || intendedSpec(topology);
+  return (canReadVolumes && (await readSpecIfNeverUsed(scope))) || intendedSpec(topology);
 }
 
 /** {@link specToExport}, with the settings that the servers have now. @throws Failure, Cancelled */
-export const specWithRunningSettings = async (task: Task<EngineMonitor>): Promise<ExportedSpec> =>
-  readRunningSpec(task.monitor, task.topology, await specToExport(task), task.operation.signal);
+export const specWithRunningSettings = async (
+  scope: TopologyOperationScope<EngineMonitor>,
+): Promise<ExportedSpec> =>
+  readRunningSpec(scope.monitor, scope.topology, await specToExport(scope), scope.operation.signal);
 
 const namesInUse = ({ store }: EngineMonitor): string[] =>
   store.topologies.flatMap(({ name, nodes }) => [

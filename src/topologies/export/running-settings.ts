@@ -15,7 +15,7 @@ import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { readServerSettings } from '../nodes/server-settings';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { readSettingsOfFreshServer } from '../servers/manual-changes';
 
 export interface ExportedSpec {
@@ -93,7 +93,7 @@ function configLinesFor(name: string, value: string): string[] {
   // Lines of `save` add up.
   if (name === 'save') return ['save ""', ...linePerValueGroup(/\d+ \d+/g)];
   if (name === 'client-output-buffer-limit') return linePerValueGroup(/[a-z]+( \d+){3}/g);
-  const isList = value !== '' && KNOWN_SETTINGS.get(name)?.counts.some((count) => count > 1);
+  const isList = value !== '' && KNOWN_SETTINGS.get(name)?.valueCounts.some((count) => count > 1);
   return [`${name} ${isList ? value : quoteConfigArg(value)}`];
 }
 
@@ -114,7 +114,7 @@ export async function readRunningSpec(
       text('Settings that were changed on the servers of {0} are not included: {1}', topology.name, why),
     ],
   });
-  const nodes = topology.nodes.filter(({ answer }) => answer.kind === 'data');
+  const nodes = topology.nodes.filter(({ pollResult }) => pollResult.kind === 'data');
   const [firstNode] = nodes;
   if (!topology.spec) return withoutRunningSettings(text('it was created elsewhere'));
   // The nodes may still have the settings for forming the topology.
@@ -124,7 +124,7 @@ export async function readRunningSpec(
   if (topology.runningOperations?.some(({ endedAt }) => endedAt === undefined))
     return withoutRunningSettings(text('an operation is running'));
   try {
-    const runningSettings = await settleAll(
+    const runningSettings = await awaitAllThenThrow(
       nodes.map(async ({ id }) => readServerSettings(await monitor.connectionTo(id))),
     );
     if (runningSettings.some(({ config }) => !config))

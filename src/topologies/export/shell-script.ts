@@ -15,7 +15,7 @@ import {
   type ExportBlueprint,
   type ExportBlueprintNode,
   exportedSentinelConf,
-  mayNeedBusSetting,
+  mayNeedBusProtectionOff,
 } from './blueprint';
 
 /** A line of the script: a command, or a comment that is yet to be translated. */
@@ -30,7 +30,7 @@ export function generateShellScript(
   blueprint: ExportBlueprint,
   translate: (comment: Text) => string,
 ): string {
-  const { name, subnet, nodes, password } = blueprint;
+  const { name, subnet, nodes, requiresPassword: password } = blueprint;
   const dataNodes = nodes.filter((n) => n.role !== 'sentinel');
   const formatComment = (comment: Text): string => `# ${translate(comment)}`;
   const lines: ScriptLine[] = [
@@ -54,7 +54,7 @@ export function generateShellScript(
           ),
         ]
       : []),
-    ...(mayNeedBusSetting(blueprint)
+    ...(mayNeedBusProtectionOff(blueprint)
       ? [
           text(
             'Without TLS, Redis 8.12 needs the line “{0}”. Servers that do not support this setting exit when they read it, so the line is written only if the image supports it. Never publish the cluster bus ports.',
@@ -71,7 +71,7 @@ export function generateShellScript(
   return lines.map((line) => (typeof line === 'string' ? line : formatComment(line))).join('\n');
 }
 
-function networkHolderLines({ name, holder, nodes }: ExportBlueprint): ScriptLine[] {
+function networkHolderLines({ name, networkHolder: holder, nodes }: ExportBlueprint): ScriptLine[] {
   if (!holder) return [];
   const ports = nodes.map(({ port }) => `-p 127.0.0.1:${port}:${port}`).join(' ');
   return [
@@ -122,7 +122,7 @@ function startNodeLines(
   node: ExportBlueprintNode,
   lines: readonly string[],
 ): string[] {
-  const { name: network, server, entryPoint, holder } = blueprint;
+  const { name: network, serverVersion: server, entryPoint, networkHolder: holder } = blueprint;
   const { name, address, port, publishedPort, role } = node;
   const image = quoteShellArg(node.image);
   const [executable, configFile] = serverStartCommand(server, role === 'sentinel');
@@ -130,7 +130,7 @@ function startNodeLines(
   const [shell, ...entryPointArgs] = (role !== 'sentinel' && entryPoint) || [];
   const entryPointOption = shell === undefined ? '' : ` --entrypoint ${quoteShellArg(shell)}`;
   const command = [...entryPointArgs, executable, configFile].map(quoteShellArg).join(' ');
-  const plainBusCommand = mayNeedBusSetting(blueprint)
+  const plainBusCommand = mayNeedBusProtectionOff(blueprint)
     ? `${adaptBusProtectedModeCommand(executable, configFile)}; `
     : '';
   const publishOption = publishedPort === undefined ? '' : ` -p 127.0.0.1:${publishedPort}:${port}`;
@@ -206,7 +206,7 @@ function clusterLines(blueprint: ExportBlueprint): ScriptLine[] {
   return [
     '',
     text('Assign every slot to a master, in contiguous ranges.'),
-    ...masters.map((m) => redisCliCommand(m, addSlotsCommand(blueprint.server, m.slots), blueprint)),
+    ...masters.map((m) => redisCliCommand(m, addSlotsCommand(blueprint.serverVersion, m.slots), blueprint)),
     text('Give each master its own epoch; two with the same one would have to resolve the conflict first.'),
     ...masters.map((m, i) => redisCliCommand(m, `CLUSTER SET-CONFIG-EPOCH ${i + 1}`, blueprint)),
     text('The first node meets all others; they learn about each other through gossip.'),
@@ -312,7 +312,7 @@ function redisCliCommand(
 
 /** The configuration lines of a node that contain the password, to be filled in by the shell. */
 function passwordConfigLines(
-  { password, appRights, shape, server, sentinel }: ExportBlueprint,
+  { requiresPassword: password, appRights, shape, serverVersion: server, sentinel }: ExportBlueprint,
   { role }: ExportBlueprintNode,
 ): string[] {
   const masterName = escapeHereDoc(quoteConfigArg(sentinel.masterName));
@@ -326,6 +326,6 @@ function passwordConfigLines(
     const defaultUserLines = shape === 'sentinel' ? ['user default on ">$IN_CONF" >$IN_HEX ~* &* +@all'] : [];
     return ['requirepass "$IN_CONF"', 'masterauth "$IN_CONF"', ...defaultUserLines];
   }
-  const users = { shape, server, rights: appRights, passwords: samePasswordForAllUsers('$IN_CONF') };
+  const users = { shape, server, appRights, passwords: samePasswordForAllUsers('$IN_CONF') };
   return aclUserConfigLines(users, role === 'sentinel', masterName);
 }

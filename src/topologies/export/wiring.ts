@@ -1,7 +1,7 @@
 import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import { awaitsManualWiring } from '../../core/model/manual-mode';
+import { awaitsManualSetup } from '../../core/model/manual-mode';
 import { quoteConfigArg } from '../../core/model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -15,7 +15,7 @@ export interface ManualSetupStep {
   readonly title: Text;
   readonly why: readonly Text[];
   /** Lines for redis-cli, and the nodes to type them on. Words in angle brackets are for the reader to fill in. */
-  readonly commands: readonly { readonly on: readonly string[]; readonly lines: readonly string[] }[];
+  readonly commands: readonly { readonly nodeNames: readonly string[]; readonly lines: readonly string[] }[];
   /** How to tell that the step is done, if that takes a while. */
   readonly doneWhen?: Text;
 }
@@ -32,7 +32,7 @@ export function buildManualSetupGuide(
   server: ServerVersion,
   settings: ExportedSentinelSettings,
 ): ManualSetupGuide {
-  const observedShards = awaitsManualWiring(topology) ? undefined : currentShards(topology);
+  const observedShards = awaitsManualSetup(topology) ? undefined : currentShards(topology);
   const shards = observedShards ?? intendedShards(topology);
   const steps =
     topology.shape === 'cluster'
@@ -41,7 +41,7 @@ export function buildManualSetupGuide(
   return {
     usesCurrentRoles: observedShards !== undefined,
     steps: steps.filter(({ commands }) =>
-      commands.some(({ on, lines }) => on.length > 0 && lines.length > 0),
+      commands.some(({ nodeNames: on, lines }) => on.length > 0 && lines.length > 0),
     ),
   };
 }
@@ -75,7 +75,9 @@ function replicationStep({ master, replicas }: IntendedShard): ManualSetupStep {
         'Every server starts as a master. REPLICAOF (formerly SLAVEOF) makes a server a replica: its data is replaced with a copy of another server’s data, and is then kept up to date. CONFIG REWRITE saves that role for the next start.',
       ),
     ],
-    commands: [{ on: namesOf(replicas), lines: [`REPLICAOF ${addressArgsOf(master)}`, 'CONFIG REWRITE'] }],
+    commands: [
+      { nodeNames: namesOf(replicas), lines: [`REPLICAOF ${addressArgsOf(master)}`, 'CONFIG REWRITE'] },
+    ],
     doneWhen: text('Wait until {0} shows {1} on these nodes.', 'INFO replication', 'master_link_status:up'),
   };
 }
@@ -85,7 +87,7 @@ function sentinelStep(
   master: NodeSnapshot,
   settings: ExportedSentinelSettings,
 ): ManualSetupStep {
-  const sentinels = nodes.filter(({ intended }) => intended === 'sentinel');
+  const sentinels = nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
   const masterName = quoteConfigArg(settings.masterName);
   const auth = spec?.auth ?? 'none';
   const login = { ...(auth === 'users' && { user: 'sentinel' }), password: '<password>' };
@@ -104,7 +106,7 @@ function sentinelStep(
       ),
       ...(auth === 'none' ? [] : [PASSWORD_HINTS[auth]]),
     ],
-    commands: [{ on: namesOf(sentinels), lines }],
+    commands: [{ nodeNames: namesOf(sentinels), lines }],
     doneWhen: text(
       'Wait until {0} shows {1} on these nodes.',
       `SENTINEL CKQUORUM ${masterName}`,
@@ -128,7 +130,7 @@ function clusterSteps(shards: readonly IntendedShard[], server: ServerVersion): 
       why: [text('The first node meets all others; they learn about each other through gossip.')],
       commands: [
         {
-          on: namesOf(nodes.slice(0, 1)),
+          nodeNames: namesOf(nodes.slice(0, 1)),
           lines: nodes.slice(1).map((node) => `CLUSTER MEET ${addressArgsOf(node)}`),
         },
       ],
@@ -148,8 +150,8 @@ function clusterSteps(shards: readonly IntendedShard[], server: ServerVersion): 
       commands: shards
         .filter(({ replicas }) => replicas.length > 0)
         .flatMap(({ master, replicas }) => [
-          { on: [master.name], lines: ['CLUSTER MYID'] },
-          { on: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
+          { nodeNames: [master.name], lines: ['CLUSTER MYID'] },
+          { nodeNames: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
         ]),
       doneWhen: text(
         'If the reply is “Unknown node”, the replica has not heard of its master yet: try again.',
@@ -169,7 +171,7 @@ function clusterSteps(shards: readonly IntendedShard[], server: ServerVersion): 
       ],
       commands: shards
         .filter(({ slots }) => slots.length > 0)
-        .map(({ master, slots }) => ({ on: [master.name], lines: [addSlotsCommand(server, slots)] })),
+        .map(({ master, slots }) => ({ nodeNames: [master.name], lines: [addSlotsCommand(server, slots)] })),
       doneWhen: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
     },
   ];

@@ -9,8 +9,8 @@ import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
 import { countUnmatchedKeys, withReadableConnection } from '../compare-data/compare-contents';
 import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 import type { WriteBlocks } from '../write-pause/write-blocks';
 
 /**
@@ -21,40 +21,40 @@ import type { WriteBlocks } from '../write-pause/write-blocks';
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function backUpOverwrittenNodes(
-  task: Task,
+  scope: TopologyOperationScope,
   overwrites: readonly PlannedOverwrite[],
   writeBlocks: WriteBlocks,
 ): Promise<Text[]> {
-  const nodes = overwrites.map(({ node }) => findNodeByName(task.topology, node));
+  const nodes = overwrites.map(({ node }) => findNodeByName(scope.topology, node));
   // The clients of a master are not disturbed for an operation that is going to be refused.
   const mayBeRefused = overwrites.some(
     ({ node, needsConsent }) =>
-      needsConsent && observedRole(findNodeByName(task.topology, node)) === 'master',
+      needsConsent && observedRole(findNodeByName(scope.topology, node)) === 'master',
   );
-  if (mayBeRefused && !task.operation.acceptLoss) await findNodesNeedingBackup(task, overwrites);
-  for (const node of nodes) if (node.answer.kind === 'data') await writeBlocks.add(node);
-  const { differing, hasLosses } = await findNodesNeedingBackup(task, overwrites);
+  if (mayBeRefused && !scope.operation.acceptLoss) await findNodesNeedingBackup(scope, overwrites);
+  for (const node of nodes) if (node.pollResult.kind === 'data') await writeBlocks.blockWritesOn(node);
+  const { differing, hasLosses } = await findNodesNeedingBackup(scope, overwrites);
   const remarks: Text[] = [];
   for (const node of differing)
-    remarks.push(await backUpAndDescribe(task, node, writeBlocks.has(node), hasLosses));
+    remarks.push(await backUpAndDescribe(scope, node, writeBlocks.has(node), hasLosses));
   writeBlocks.assertNoBlockLapsed();
   return remarks;
 }
 
 /** Finds the nodes that need a backup. @throws LossNotAcceptedFailure, Failure, Cancelled */
 async function findNodesNeedingBackup(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   overwrites: readonly PlannedOverwrite[],
 ): Promise<{ differing: ReadonlySet<NodeSnapshot>; hasLosses: boolean }> {
   const nodesToBackUp = new Set<NodeSnapshot>();
   const losses: Text[] = [];
   for (const overwrite of overwrites) {
     const node = findNodeByName(topology, overwrite.node);
-    const source = findNodeByName(topology, overwrite.by);
+    const source = findNodeByName(topology, overwrite.sourceNodeId);
     const reader = new ShardAnalyzer(
       monitor,
       topology,
-      { nodes: [node, source], namedMasterId: undefined },
+      { nodes: [node, source], reportedMasterId: undefined },
       operation,
     );
     try {
@@ -82,7 +82,7 @@ async function findNodesNeedingBackup(
  * further keys of `source` were deleted on `node`.
  */
 async function describeKeyLoss(
-  { monitor, operation }: Task,
+  { monitor, operation }: TopologyOperationScope,
   node: NodeSnapshot,
   source: NodeSnapshot,
 ): Promise<Text[]> {
@@ -115,12 +115,12 @@ async function describeKeyLoss(
 
 /** @param isBackupPromised whether the user has accepted the loss because there would be a backup */
 async function backUpAndDescribe(
-  task: Task,
+  scope: TopologyOperationScope,
   node: NodeSnapshot,
   isPaused: boolean,
   isBackupPromised: boolean,
 ): Promise<Text> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   try {
     const { name } = await backUpNode({ monitor, topology, operation }, node, { areWritesPaused: isPaused });
     return text('The previous data of {0} is in the backup “{1}”.', node.name, name);

@@ -66,7 +66,7 @@ export async function waitUntilNearlySynced(
   };
   const lagReason = await poll(catchUp, (reason) => reason === undefined, {
     timeoutMs: NEARLY_SYNCED_TIMEOUT_MS,
-    everyMs: 50,
+    intervalMs: 50,
   });
   if (lagReason === undefined) return;
   throw masterUnchangedFailure(

@@ -16,19 +16,19 @@ import {
   type ServerMemory,
 } from '../nodes/memory-limits';
 import { createFailoverNodeResolver, type FailoverNode } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readMemoryAfterEviction } from '../nodes/read-memory';
 import { rethrowAsFailure } from '../nodes/server-errors';
 import { readServerSettings } from '../nodes/server-settings';
 import { describeUnownedSlotKeyLoss } from '../nodes/stranded-keys';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { type FailoverOutcome, findNodeByRef } from './failover-plan';
 import { assertAllSentinelsNotifiable } from './find-sentinels';
 import {
-  describeAccessLosses,
+  describeClientsLosingAccess,
   describeFailoverMemoryLoss,
   describeWriteRejections,
-  type FailoverParticipant,
+  type FailoverNodeSettings,
   findReplicationProblem,
   mayStayOverMaxmemory,
   replicationUser,
@@ -47,7 +47,7 @@ interface FailoverRoles<Node = FailoverNode> {
 
 export interface FailoverReadiness {
   /** The new master's memory before the failover. */
-  readonly memory: ServerMemory;
+  readonly newMasterMemory: ServerMemory;
   /** False if the new master may reject writes: the user has accepted that, or the old one was as full. */
   readonly isNewMasterWritable: boolean;
   /** Replicas that cannot follow the new master, which the user has accepted. */
@@ -61,23 +61,23 @@ export interface FailoverReadiness {
  * @throws Failure if a planned failover would break replication; LossNotAcceptedFailure; Cancelled, and connection errors
  */
 export async function checkFailoverReadiness(
-  task: Task,
+  scope: TopologyOperationScope,
   { master, to, otherReplicas, isBeforeOldMasterStart }: FailoverRoles,
-  predictReplica: (replica: FailoverParticipant) => FailoverParticipant = (replica) => replica,
+  predictReplica: (replica: FailoverNodeSettings) => FailoverNodeSettings = (replica) => replica,
 ): Promise<FailoverReadiness> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   await assertAllSentinelsNotifiable(monitor, topology);
   const unreachableNodeRisks = master ? [] : describeUnreachableNodeRisks(topology, to.ref.id);
   const newMaster = predictReplica(await readParticipant(to));
   // Our own nodes share a network, and cluster nodes are connected to each other already.
   const mustProbeConnection = topology.origin === 'discovered' && topology.shape !== 'cluster';
-  const followers = await settleAll(
+  const followers = await awaitAllThenThrow(
     [...(master ? [master] : []), ...otherReplicas].map(async (node) => {
       const participant = await readParticipant(node);
       const problem =
         findReplicationProblem(participant, newMaster, to.ref) ??
         (await findReplicationAclProblem(participant, to)) ??
-        (mustProbeConnection ? await findConnectionProblem(task, node, to) : undefined);
+        (mustProbeConnection ? await findConnectionProblem(scope, node, to) : undefined);
       return { node, participant, problem };
     }),
   );
@@ -100,7 +100,7 @@ export async function checkFailoverReadiness(
     !mayStayOverMaxmemory(newMaster);
   const hasRejectedCommands = Number(newMaster.info.get('unexpected_error_replies')) > 0;
   const rejectedWriteLosses =
-    master && hasRejectedCommands ? await describeRejectedWriteLoss(task, master, to) : [];
+    master && hasRejectedCommands ? await describeRejectedWriteLoss(scope, master, to) : [];
   const masterNode = master && findNodeByRef(topology, master.ref);
   const strandedKeyLosses = masterNode
     ? await describeUnownedSlotKeyLoss(monitor, masterNode, 'failover')
@@ -112,7 +112,7 @@ export async function checkFailoverReadiness(
       ...rejectedWriteLosses,
       ...strandedKeyLosses,
       ...writeProblems,
-      ...(oldMaster ? describeAccessLosses(oldMaster, newMaster) : []),
+      ...(oldMaster ? describeClientsLosingAccess(oldMaster, newMaster) : []),
       // A replica that is left behind loses nothing, and the start would otherwise not be possible.
       ...(isBeforeOldMasterStart ? [] : problems),
     ],
@@ -124,7 +124,7 @@ export async function checkFailoverReadiness(
       text('The settings and users of {0} were not checked, because it refuses CONFIG or ACL.', name),
     );
   return {
-    memory: parseServerMemory(newMaster.info),
+    newMasterMemory: parseServerMemory(newMaster.info),
     isNewMasterWritable,
     strandedReplicas: followers.filter(({ problem }) => problem).map(({ node }) => node),
     remarks: [
@@ -142,22 +142,22 @@ export async function checkFailoverReadiness(
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function checkPlannedFailover(
-  task: Task,
+  scope: TopologyOperationScope,
   { master, to, otherReplicas }: FailoverRoles<NodeRef>,
-  predictReplica?: (replica: FailoverParticipant) => FailoverParticipant,
+  predictReplica?: (replica: FailoverNodeSettings) => FailoverNodeSettings,
 ): Promise<void> {
-  const failoverNodeOf = await createFailoverNodeResolver(task);
+  const failoverNodeOf = await createFailoverNodeResolver(scope);
   const roles = {
     ...(master && { master: failoverNodeOf(master) }),
     to: failoverNodeOf(to),
     otherReplicas: otherReplicas.map(failoverNodeOf),
   };
-  await checkFailoverReadiness(task, roles, predictReplica).catch(
-    rethrowAsFailure(text('{0} could not be checked', task.topology.name)),
+  await checkFailoverReadiness(scope, roles, predictReplica).catch(
+    rethrowAsFailure(text('{0} could not be checked', scope.topology.name)),
   );
 }
 
-async function readParticipant({ name, connection }: FailoverNode): Promise<FailoverParticipant> {
+async function readParticipant({ name, connection }: FailoverNode): Promise<FailoverNodeSettings> {
   const [settings, info] = await Promise.all([readServerSettings(connection), connection.run(['INFO'])]);
   const password = settings.config?.get('masterauth');
   const masterauthHash = password ? createHash('sha256').update(password).digest('hex') : undefined;
@@ -165,12 +165,12 @@ async function readParticipant({ name, connection }: FailoverNode): Promise<Fail
 }
 
 async function findReplicationAclProblem(
-  follower: FailoverParticipant,
+  follower: FailoverNodeSettings,
   successor: FailoverNode,
 ): Promise<Text | undefined> {
   if (!follower.config) return undefined;
   const user = replicationUser(follower);
-  const replies = await successor.connection.batch([
+  const replies = await successor.connection.runAllSettled([
     ['ACL', 'DRYRUN', user, 'PSYNC', '?', '-1'],
     ['ACL', 'DRYRUN', user, 'REPLCONF'],
   ]);
@@ -189,7 +189,7 @@ const UNREACHABLE_PATTERN =
   /no response$|timed out|no route|unreachable|bad address|not known|name resolution|Invalid argument$/i;
 
 async function findConnectionProblem(
-  { monitor, operation }: Task<EngineAccess>,
+  { monitor, operation }: TopologyOperationScope<EngineAccess>,
   follower: FailoverNode,
   successor: FailoverNode,
 ): Promise<Text | undefined> {
@@ -220,14 +220,14 @@ async function findConnectionProblem(
  * @throws NoRoute, NoReply
  */
 export async function probeReplicaOfRefusal({ connection }: FailoverNode): Promise<ServerError | undefined> {
-  const [reply] = await connection.batch([['REPLICAOF', 'nobody', 'nowhere']]);
+  const [reply] = await connection.runAllSettled([['REPLICAOF', 'nobody', 'nowhere']]);
   return reply instanceof ServerError && /^NOPERM|unknown command/.test(reply.message) ? reply : undefined;
 }
 
 /** Reads back what the new master's memory limit has cost, and gathers all remarks. @throws Failure */
 export async function readEvictionsAndRemarks(
   { name, connection }: FailoverNode,
-  { memory, remarks }: FailoverReadiness,
+  { newMasterMemory: memory, remarks }: FailoverReadiness,
   laterRemarks: readonly Text[],
 ): Promise<Pick<FailoverOutcome, 'evictedKeys' | 'remarks'>> {
   const memoryAfter = await readMemoryAfterEviction(connection).catch(
@@ -246,18 +246,18 @@ export async function readEvictionsAndRemarks(
  * @throws Failure, Cancelled, and connection errors
  */
 async function describeRejectedWriteLoss(
-  task: Task<RedisServerAccess>,
+  scope: TopologyOperationScope<RedisServerAccess>,
   master: FailoverNode,
   successor: FailoverNode,
 ): Promise<Text[]> {
-  const comparison = await compareReplicaWithMaster(task, master.ref, successor.ref);
+  const comparison = await compareReplicaWithMaster(scope, master.ref, successor.ref);
   return comparison.kind === 'different'
     ? [
         text(
           '{0} has rejected writes replicated from {1}, so a failover would lose those writes (for example {2}).',
           successor.name,
           master.name,
-          comparison.example,
+          comparison.firstDifference,
         ),
       ]
     : [];

@@ -14,8 +14,8 @@ import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isPeerReachable } from '../../core/model/topology';
-import { NoRoute } from '../../core/redis/dial';
-import { NoReply, ServerError } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { NoReplyError, ServerError } from '../../core/redis/reply';
 import { type FailoverNode, type NodeHandle, readClusterView, readRole } from '../nodes/node-handle';
 import { CLIENT_UNPAUSE_COMMAND } from '../nodes/pause-commands';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
@@ -95,7 +95,7 @@ export async function failOverCluster(
   let writesPausedMs: number;
   try {
     await checkBeforeSwitch?.();
-    const checkDurationMs = pause ? performance.now() - pause.since : 0;
+    const checkDurationMs = pause ? performance.now() - pause.startedAtMs : 0;
     writesPausedMs =
       checkDurationMs +
       (await sendClusterFailover(to, master, ['CLUSTER', 'FAILOVER'], MANUAL_FAILOVER_TIMEOUT_MS, steps));
@@ -126,7 +126,7 @@ async function sendClusterFailover(
   const startedAt = performance.now();
   // A command whose reply is late may still be executed, so the roles decide.
   const [reply] =
-    (await successor.sendUnderLock([command], 1000).catch(ignoreErrors(isInstanceOf(NoReply)))) ?? [];
+    (await successor.sendUnderLock([command], 1000).catch(ignoreErrors(isInstanceOf(NoReplyError)))) ?? [];
   if (reply instanceof ServerError)
     throw new Failure(text('{0} refuses to become master', successor.name), { why: reply.message });
   let newMasterRole = 'no reply';
@@ -266,7 +266,7 @@ async function announceRole(replica: FailoverNode, views: readonly ClusterView[]
       ),
     )
     .map(({ ip, port, busPort }) => ['CLUSTER', 'MEET', ip, String(port), String(busPort)]);
-  if (meetCommands.length > 0) await replica.connection.batch(meetCommands);
+  if (meetCommands.length > 0) await replica.connection.runAllSettled(meetCommands);
 }
 
 function describeDisagreement(
@@ -289,7 +289,7 @@ function describeDisagreement(
 const gossipWaitOptions = ({ master, signal }: FailoverContext) => ({
   signal,
   timeoutMs: GOSSIP_TIMEOUT_MS,
-  next: withNothingChanged(text('{0} is still the master.', master.name)),
+  timeoutAdvice: withNothingChanged(text('{0} is still the master.', master.name)),
 });
 
 /**
@@ -322,7 +322,7 @@ async function waitUntilKnownAsReplica(
   const { myId } = await readClusterView(replica);
   // A broken bystander must not prevent a failover.
   const viewOf = (voter: FailoverNode): Promise<ClusterView | undefined> =>
-    readClusterView(voter).catch(ignoreErrors(isInstanceOf(NoRoute, NoReply, ServerError)));
+    readClusterView(voter).catch(ignoreErrors(isInstanceOf(NoRouteError, NoReplyError, ServerError)));
   let isAnnounced = false;
   const checkMastersKnowReplica = async (): Promise<true | ConditionNotMet> => {
     const [masterView, ...voterViews] = await Promise.all([

@@ -6,7 +6,7 @@ import { type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND, KILL_NORMAL_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
 import {
   CLIENT_UNPAUSE_COMMAND,
   WRITE_PAUSE_DURATION_MS,
@@ -31,31 +31,31 @@ type FailoverMethod = 'switch' | 'announce' | 'monitor' | 'clusterFailover';
 export type PromoteMethod = 'promote' | 'force' | 'takeover';
 
 /** Commands to send to one node. */
-export interface FailoverStep {
+export interface NodeCommandStep {
   readonly what: Text;
   readonly node: string;
   readonly commands: readonly string[];
 }
 
-export const createFailoverStep = (
+export const createNodeCommandStep = (
   { name }: { readonly name: string },
   what: Text,
   ...commands: (string | RedisCommand)[]
-): FailoverStep => ({
+): NodeCommandStep => ({
   what,
   node: name,
   commands: commands.map((command) => (typeof command === 'string' ? command : command.join(' '))),
 });
 
-export const setQuorumStep = (sentinel: NodeSnapshot, masterName: string, quorum: number): FailoverStep =>
-  createFailoverStep(
+export const setQuorumStep = (sentinel: NodeSnapshot, masterName: string, quorum: number): NodeCommandStep =>
+  createNodeCommandStep(
     sentinel,
     text('{0} sets its quorum to {1}', sentinel.name, quorum),
     `SENTINEL SET ${masterName} quorum ${quorum}`,
   );
 
 /** Renders a plan's steps for confirmation. Nodes that are sent the same commands share a line. */
-export function describeFailoverSteps(steps: readonly FailoverStep[]): Text[] {
+export function describeNodeCommandSteps(steps: readonly NodeCommandStep[]): Text[] {
   const distinctSteps = steps.filter((step, i) => steps.findIndex((other) => deepEqual(other, step)) === i);
   const stepGroups = groupBy(distinctSteps, ({ what, commands }) => [what.key, ...commands].join('\n'));
   return stepGroups.map(([{ what, commands }, ...others]) => {
@@ -77,7 +77,7 @@ export interface RoleSwitchPlan {
   readonly sentinels: readonly NodeRef[];
   /** Nodes of the shard, and sentinels, that do not respond. They are left out. */
   readonly unresponsiveNodes: readonly NodeRef[];
-  readonly steps: readonly FailoverStep[];
+  readonly steps: readonly NodeCommandStep[];
   /** What the failover costs, one sentence each. */
   readonly consequences: readonly Text[];
 }
@@ -97,7 +97,7 @@ export interface PromotionPlan {
   readonly behindBytes: number;
   /** The other replicas that may have writes that this one lacks. */
   readonly overwrites: readonly PlannedOverwrite[];
-  readonly steps: readonly FailoverStep[];
+  readonly steps: readonly NodeCommandStep[];
   /** What is given up, one sentence each. */
   readonly losses: readonly Text[];
 }
@@ -124,7 +124,7 @@ export const toNodeRef = (node: NodeSnapshot): NodeRef => ({
   id: node.id,
   name: node.name,
   // A container in its host's network has no address of its own, so use the one other nodes use.
-  ip: hostOf(node) ?? (node.container && node.addresses?.[0]?.replace(/:\d+$/, '')) ?? '',
+  ip: hostOf(node) ?? (node.container && node.otherAddresses?.[0]?.replace(/:\d+$/, '')) ?? '',
   port: node.port,
 });
 
@@ -135,7 +135,7 @@ export const findNodeByRef = (snapshot: TopologySnapshot, ref: NodeRef): NodeSna
 export const PROMOTE_COMMAND: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
 
 /** Nothing can listen on port 0, so a replica of this address keeps its data. */
-export const FOLLOW_NOBODY_COMMAND: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
+export const REPLICAOF_PORT_ZERO_COMMAND: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
 
 export const replicaOfCommand = (master: NodeRef): RedisCommand => [
   'REPLICAOF',
@@ -194,14 +194,14 @@ export function planRoleSwitchSteps(
   }: Omit<RoleSwitchPlan, 'kind' | 'steps' | 'consequences'>,
   masterName: string,
   saveCommand: RedisCommand,
-): FailoverStep[] {
+): NodeCommandStep[] {
   if (method === 'clusterFailover') {
     const what = text(
       '{0} asks {1} to pause writes, catches up, and is elected master',
       to.name,
       master.name,
     );
-    return [createFailoverStep(to, what, 'CLUSTER FAILOVER')];
+    return [createNodeCommandStep(to, what, 'CLUSTER FAILOVER')];
   }
   const pauseDescription =
     pauseMethod === 'pause'
@@ -225,33 +225,33 @@ export function planRoleSwitchSteps(
           ),
         ]
       : [`SENTINEL REMOVE ${masterName}`, `SENTINEL MONITOR ${masterName} ${to.ip} ${to.port} 1`];
-  const followStep = (node: NodeRef): FailoverStep =>
-    createFailoverStep(node, text('{0} follows {1}', node.name, to.name), replicaOfCommand(to));
+  const followStep = (node: NodeRef): NodeCommandStep =>
+    createNodeCommandStep(node, text('{0} follows {1}', node.name, to.name), replicaOfCommand(to));
   const unpauseCommands = pauseMethod === 'pause' ? [CLIENT_UNPAUSE_COMMAND] : [];
   const describeSave = (node: NodeRef): Text =>
     saveCommand === CONFIG_REWRITE_COMMAND
       ? text('{0} saves its configuration', node.name)
       : text('The new role of {0} is written to its configuration file, if possible', node.name);
   return [
-    createFailoverStep(master, pauseDescription, ...writePauseCommands(pauseMethod)),
-    createFailoverStep(to, text('Wait until {0} has caught up', to.name), 'INFO replication'),
+    createNodeCommandStep(master, pauseDescription, ...writePauseCommands(pauseMethod)),
+    createNodeCommandStep(to, text('Wait until {0} has caught up', to.name), 'INFO replication'),
     ...voters.map((s) =>
-      createFailoverStep(s, text('{0} votes in a new election round (epoch)', s.name), voteCommand),
+      createNodeCommandStep(s, text('{0} votes in a new election round (epoch)', s.name), voteCommand),
     ),
     followStep(master),
-    createFailoverStep(to, text('{0} becomes master', to.name), PROMOTE_COMMAND),
+    createNodeCommandStep(to, text('{0} becomes master', to.name), PROMOTE_COMMAND),
     ...sentinels.map((s) =>
-      createFailoverStep(s, text('{0} is informed of the new master', s.name), ...notifySentinelCommands),
+      createNodeCommandStep(s, text('{0} is informed of the new master', s.name), ...notifySentinelCommands),
     ),
-    createFailoverStep(
+    createNodeCommandStep(
       master,
       text('Disconnect the clients of {0}', master.name),
-      DROP_CLIENTS_COMMAND,
+      KILL_NORMAL_CLIENTS_COMMAND,
       ...unpauseCommands,
     ),
     ...otherReplicas.map(followStep),
     ...[to, master, ...otherReplicas].map((node) =>
-      createFailoverStep(node, describeSave(node), saveCommand),
+      createNodeCommandStep(node, describeSave(node), saveCommand),
     ),
   ];
 }

@@ -15,7 +15,7 @@ import { failedOperationOutcome } from '../operations/activity-entry';
 import { type Proposal, withoutRoutineRemarks } from '../proposal';
 import { runOperation } from '../run-operation';
 import { checkPlannedFailover } from './check-readiness';
-import { describeFailoverSteps, type FailoverOutcome, type PromotionPlan } from './failover-plan';
+import { describeNodeCommandSteps, type FailoverOutcome, type PromotionPlan } from './failover-plan';
 import { planFailover } from './plan-failover';
 import { runPromotion } from './promote';
 import { runFailover } from './run-failover';
@@ -73,33 +73,48 @@ function runLoggedFailover(
   const addEntry = (role: 'step' | 'abort' | 'result', severity: ActivitySeverity, what: Text) =>
     app.activity.addEvent(topology.id, { severity, what, nodes: nodeIds, failoverRole: { role, shard } });
   const effects = masterSwitchEffects(topology, nodeIds);
-  return runOperation(app, topology, { progressTitle, effects }, operation, async (innerOperation) => {
-    let hasBegun = false;
-    const reportStep = (what: Text) => {
-      innerOperation.step(what);
-      if (hasBegun) addEntry('step', 'info', what);
-      else {
-        const part = { role: 'begin', shard, old: oldMasterId, isPlanned: kind === 'planned' } as const;
-        app.activity.addEvent(topology.id, { severity: 'info', what, nodes: nodeIds, failoverRole: part });
+  return runOperation(
+    app,
+    topology,
+    { progressTitle, intendedEffects: effects },
+    operation,
+    async (innerOperation) => {
+      let hasBegun = false;
+      const reportStep = (what: Text) => {
+        innerOperation.reportStep(what);
+        if (hasBegun) addEntry('step', 'info', what);
+        else {
+          const part = {
+            role: 'begin',
+            shard,
+            oldMaster: oldMasterId,
+            isPlanned: kind === 'planned',
+          } as const;
+          app.activity.addEvent(topology.id, { severity: 'info', what, nodes: nodeIds, failoverRole: part });
+        }
+        hasBegun = true;
+      };
+      try {
+        const result = await app.featureHooks.observeClientPrograms(
+          app,
+          topology,
+          progressTitle,
+          innerOperation,
+          () => run({ ...innerOperation, reportStep }),
+        );
+        addEntry(
+          'result',
+          result.lostBytes === 0 && !result.evictedKeys ? 'good' : 'warning',
+          describeFailoverOutcome(result),
+        );
+        return result;
+      } catch (error) {
+        const { severity, what } = failedOperationOutcome(progressTitle, error);
+        addEntry('abort', severity, what);
+        throw error;
       }
-      hasBegun = true;
-    };
-    try {
-      const result = await app.features.observePrograms(app, topology, progressTitle, innerOperation, () =>
-        run({ ...innerOperation, step: reportStep }),
-      );
-      addEntry(
-        'result',
-        result.lostBytes === 0 && !result.evictedKeys ? 'good' : 'warning',
-        describeFailoverOutcome(result),
-      );
-      return result;
-    } catch (error) {
-      const { severity, what } = failedOperationOutcome(progressTitle, error);
-      addEntry('abort', severity, what);
-      throw error;
-    }
-  });
+    },
+  );
 }
 
 /** The outcome of a failover in a sentence, followed by its remarks. */
@@ -166,12 +181,13 @@ export function proposeFailover(
     return {
       title: text('Fail over from {0} to {1}?', plan.master.name, plan.to.name),
       remarks: plan.consequences,
-      brief: withoutRoutineRemarks(
+      disruptionSummary: withoutRoutineRemarks(
         plan.consequences,
         text('Connections to the old master are closed, so that clients reconnect to the new one'),
       ),
-      lines: describeFailoverSteps(plan.steps),
-      check: (operation) => checkPlannedFailover({ monitor: app.monitor, topology, operation }, plan),
+      stepLines: describeNodeCommandSteps(plan.steps),
+      runPreflightChecks: (operation) =>
+        checkPlannedFailover({ monitor: app.monitor, topology, operation }, plan),
       run: (operation) => failOver(app, topology, plan.to.id, operation, options),
     };
   const [promotion] = plan.promotions;
@@ -189,9 +205,9 @@ export function proposePromotion(
   return {
     title: text('Promote {0}?', promotion.to.name),
     remarks: promotion.losses,
-    lines: describeFailoverSteps(promotion.steps),
+    stepLines: describeNodeCommandSteps(promotion.steps),
     replicaToPromote: promotion.to.name,
-    check: (operation) =>
+    runPreflightChecks: (operation) =>
       checkPlannedFailover(
         { monitor: app.monitor, topology, operation },
         { to: promotion.to, otherReplicas: promotion.otherReplicas },

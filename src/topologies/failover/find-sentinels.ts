@@ -5,7 +5,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, refusesOurPassword, sentinelNodes } from '../../core/model/topology';
 import type { RedisServerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import {
   assertPasswordAccepted,
   findSentinelClients,
@@ -27,11 +27,11 @@ async function readConnectedSentinels(
   monitor: RedisServerAccess,
   { shape, nodes }: TopologySnapshot,
 ): Promise<ConnectedSentinels> {
-  const replies = await settleAll(
+  const replies = await awaitAllThenThrow(
     nodes
-      .filter(({ answer }) => shape !== 'cluster' && answer.kind === 'data')
+      .filter(({ pollResult }) => shape !== 'cluster' && pollResult.kind === 'data')
       .map(async ({ id }) =>
-        (await monitor.connectionTo(id)).batch([
+        (await monitor.connectionTo(id)).runAllSettled([
           ['CLIENT', 'LIST', 'TYPE', 'normal'],
           ['PUBSUB', 'NUMSUB', SENTINEL_HELLO_CHANNEL],
         ]),
@@ -54,7 +54,7 @@ const possibleSentinelsAt = ({ store }: TopologyReader, { host }: SentinelClient
       (node) =>
         node.container &&
         hostOf(node) === host &&
-        (refusesOurPassword(node) || node.answer.kind === 'sentinel'),
+        (refusesOurPassword(node) || node.pollResult.kind === 'sentinel'),
     );
 
 /**

@@ -23,7 +23,7 @@ export function refWithMasterAddress(snapshot: TopologySnapshot, node: NodeSnaps
 /** Under another address than the one they know, sentinels would list the new master as its own replica. */
 function addressForSentinels(snapshot: TopologySnapshot, node: NodeSnapshot): MasterAddress | undefined {
   const views = allSentinelViews(snapshot).map(({ view }) => view);
-  const runId = node.answer.kind === 'data' ? node.answer.server.runId : undefined;
+  const runId = node.pollResult.kind === 'data' ? node.pollResult.server.runId : undefined;
   const entriesBySentinel = views.map(({ replicas }) =>
     replicas.filter(
       (r) => !r.flags.includes('s_down') && (r.runId === runId || isNodeAtAddress(node, r.ip, r.port)),
@@ -38,7 +38,7 @@ function addressForSentinels(snapshot: TopologySnapshot, node: NodeSnapshot): Ma
 }
 
 function addressForReplicas(snapshot: TopologySnapshot, node: NodeSnapshot): MasterAddress | undefined {
-  const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const replication = node.pollResult.kind === 'data' ? node.pollResult.replication : undefined;
   if (
     replication?.role !== 'replica' ||
     isIpAddress(replication.masterHost) ||

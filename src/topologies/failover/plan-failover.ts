@@ -1,4 +1,3 @@
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { areAllNodesStopped } from '../../core/model/capabilities';
 import { clusterViewOf } from '../../core/model/cluster-facts';
 import {
@@ -13,6 +12,7 @@ import { formatBytes } from '../../core/model/format';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import { fullSyncState } from '../../core/model/health/replica-progress';
 import { joinNames } from '../../core/model/node-names';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { isMajority, majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -34,12 +34,12 @@ import { singlePointOfFailureMachines } from '../create/placement';
 import { writePauseMethodOf } from '../nodes/pause-commands';
 import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
 import {
-  createFailoverStep,
+  createNodeCommandStep,
   displayedSaveRoleCommand,
   type FailoverCandidate,
   type FailoverPlan,
-  type FailoverStep,
   findNodeByRef,
+  type NodeCommandStep,
   PROMOTE_COMMAND,
   type PromoteMethod,
   type PromotionPlan,
@@ -53,7 +53,7 @@ import { refWithMasterAddress } from './master-address';
 /** The replicas of a shard, the best successor first. Those that cannot take over come last, with the reason. */
 export function rankFailoverCandidates(shard: Shard, snapshot: TopologySnapshot): FailoverCandidate[] {
   return shard.replicas
-    .filter((n) => n.intended !== 'sentinel')
+    .filter((n) => n.intendedRole !== 'sentinel')
     .map((node) => ({
       node,
       lagBytes: lagBytes(node, snapshot),
@@ -79,20 +79,22 @@ export const findBestSuccessor = (
   );
 
 /** `replica-priority 0` means that this replica becomes master only if a user chooses it. */
-export const hasZeroReplicaPriority = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.priority === 0;
+export const hasZeroReplicaPriority = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' &&
+  pollResult.replication.role === 'replica' &&
+  pollResult.replication.priority === 0;
 
 function describeUnfitReason(node: NodeSnapshot, shard: Shard, snapshot: TopologySnapshot): Text | undefined {
-  if (node.answer.kind === 'unreachable' && node.answer.reason === 'loading')
+  if (node.pollResult.kind === 'unreachable' && node.pollResult.reason === 'loading')
     return text('{0} is loading its data', node.name);
-  if (node.answer.kind !== 'data') return text('{0} is not responding', node.name);
-  const { replication } = node.answer;
+  if (node.pollResult.kind !== 'data') return text('{0} is not responding', node.name);
+  const { replication } = node.pollResult;
   if (replication.role !== 'replica' || !shard.master) return undefined;
   if (masterOf(node, snapshot)?.id !== shard.master.id)
     return text('{0} does not replicate {1} directly', node.name, shard.master.name);
   if (replication.syncInProgress && fullSyncState(node, snapshot) !== 'unlisted')
     return text('{0} is still synchronizing', node.name);
-  if (replication.link === 'down')
+  if (replication.linkStatus === 'down')
     return text('the replication link from {0} to its master is down', node.name);
   return undefined;
 }
@@ -170,7 +172,7 @@ const hasOpenSlots = (master: NodeSnapshot): boolean => (clusterViewOf(master)?.
 export function assertNoOpenSlots(master: NodeSnapshot, topology: TopologySnapshot): void {
   if (!hasOpenSlots(master)) return;
   const what = text('{0} has partly migrated slots: finish or undo the migration first', master.name);
-  throw new Failure(what, { remedies: ['finishMigration'], about: topology.id });
+  throw new Failure(what, { remedies: ['finishMigration'], remedyTargetId: topology.id });
 }
 
 const describePasswordNeeded = (passwordRefusingNodes: readonly NodeSnapshot[]): Text =>
@@ -193,7 +195,7 @@ function planRoleSwitch(
     return impossibleFailover(text('{0} is too old: it does not support REPLICAOF', master.name));
   const sentinels = sentinelNodes(snapshot);
   const otherReplicas = shard.replicas.filter((r) => r.id !== successor.id);
-  const isResponding = (n: NodeSnapshot) => n.answer.kind === 'data' || n.answer.kind === 'sentinel';
+  const isResponding = (n: NodeSnapshot) => n.pollResult.kind === 'data' || n.pollResult.kind === 'sentinel';
   const unresponsiveNodes = [...otherReplicas, ...sentinels].filter((n) => !isResponding(n)).map(toNodeRef);
   const roles = {
     method: failoverMethodFor(snapshot),
@@ -243,7 +245,7 @@ function describeSentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapsh
       views.length,
       knownSentinelCount,
     );
-  const runId = master.answer.kind === 'data' && master.answer.server.runId;
+  const runId = master.pollResult.kind === 'data' && master.pollResult.server.runId;
   return reportedMasterIds[0] === master.id || views[0]?.view.masterRunId === runId
     ? undefined
     : text('The sentinels report a different master');
@@ -265,7 +267,8 @@ function describeConsequences(
     messages.push(text('Connections to the old master are closed, so that clients reconnect to the new one'));
   for (const ref of unresponsiveNodes) {
     const node = findNodeByRef(snapshot, ref);
-    const isStoppedDataNode = node && node.intended !== 'sentinel' && areAllNodesStopped({ nodes: [node] });
+    const isStoppedDataNode =
+      node && node.intendedRole !== 'sentinel' && areAllNodesStopped({ nodes: [node] });
     // The configuration file of a stopped node is changed instead, and a cluster node learns from the others.
     if (node && isLoadingData(node))
       messages.push(text('The failover waits until {0} has loaded its data', ref.name));
@@ -296,12 +299,12 @@ function mastersPerMachineWarnings(
  * Whether a replica has nothing yet because its first synchronization is not complete. As master it would make all
  * others empty too, including the old master. A server that has no position in its master's stream reports 0 or 1.
  */
-const awaitsFirstSync = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' &&
-  answer.server.keys === 0 &&
-  answer.replication.role === 'replica' &&
-  answer.replication.link === 'down' &&
-  answer.replication.offset <= 1;
+const awaitsFirstSync = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' &&
+  pollResult.server.keyCount === 0 &&
+  pollResult.replication.role === 'replica' &&
+  pollResult.replication.linkStatus === 'down' &&
+  pollResult.replication.offset <= 1;
 
 /**
  * How each responding replica (or only the chosen one) could become master when a regular failover is not possible, the
@@ -313,7 +316,7 @@ export function planPromotions(
   shard: Shard,
   chosenReplica: NodeSnapshot | undefined,
 ): PromotionPlan[] {
-  const liveReplicas = shard.replicas.filter((n) => n.answer.kind === 'data' && !awaitsFirstSync(n));
+  const liveReplicas = shard.replicas.filter((n) => n.pollResult.kind === 'data' && !awaitsFirstSync(n));
   const replicasAheadOf = (node: NodeSnapshot) =>
     liveReplicas.filter((other) => !hasAllWritesOf(node, other));
   const isOutdated = (node: NodeSnapshot) =>
@@ -359,13 +362,13 @@ function planPromotion(
     (n) => n.id !== node.id,
   );
   const sentinels = sentinelNodes(snapshot);
-  const otherReplicas = shardPeers.filter((n) => n.answer.kind === 'data').map(toNodeRef);
+  const otherReplicas = shardPeers.filter((n) => n.pollResult.kind === 'data').map(toNodeRef);
   const oldMaster = masterOf(node, snapshot);
   // Cluster nodes learn from each other who is master, so only here could the old master come back as a second one.
   const isOldMasterUnresponsive =
     method === 'promote' &&
     oldMaster &&
-    oldMaster.answer.kind !== 'data' &&
+    oldMaster.pollResult.kind !== 'data' &&
     !areAllNodesStopped({ nodes: [oldMaster] });
   const masterToKill =
     oldMaster && isOldMasterUnresponsive && oldMaster.container ? toNodeRef(oldMaster) : undefined;
@@ -375,22 +378,22 @@ function planPromotion(
     method,
     to: successor,
     otherReplicas,
-    sentinels: sentinels.filter((n) => n.answer.kind === 'sentinel').map(toNodeRef),
-    unresponsiveNodes: shardPeers.filter((n) => n.answer.kind !== 'data').map(toNodeRef),
+    sentinels: sentinels.filter((n) => n.pollResult.kind === 'sentinel').map(toNodeRef),
+    unresponsiveNodes: shardPeers.filter((n) => n.pollResult.kind !== 'data').map(toNodeRef),
     masterToKill,
     behindBytes,
     overwrites: overwrittenReplicas.map((other) => ({
       node: other.id,
-      by: node.id,
+      sourceNodeId: node.id,
       needsConsent: otherHistoryReplicas.includes(other),
     })),
     steps:
       method === 'promote'
         ? [
             ...(oldMaster && masterToKill ? [killStep(oldMaster)] : []),
-            createFailoverStep(successor, becomesMasterMessage, PROMOTE_COMMAND, saveCommand),
+            createNodeCommandStep(successor, becomesMasterMessage, PROMOTE_COMMAND, saveCommand),
             ...otherReplicas.map((o) =>
-              createFailoverStep(
+              createNodeCommandStep(
                 o,
                 text('{0} follows {1}', o.name, successor.name),
                 replicaOfCommand(successor),
@@ -398,7 +401,13 @@ function planPromotion(
               ),
             ),
           ]
-        : [createFailoverStep(successor, becomesMasterMessage, `CLUSTER FAILOVER ${method.toUpperCase()}`)],
+        : [
+            createNodeCommandStep(
+              successor,
+              becomesMasterMessage,
+              `CLUSTER FAILOVER ${method.toUpperCase()}`,
+            ),
+          ],
     losses: [
       ...describePromotionLosses(method, node, behindBytes, otherHistoryReplicas),
       ...overwriteBackupRemarks(overwrittenReplicas.map(({ name }) => name)),
@@ -406,9 +415,9 @@ function planPromotion(
   };
 }
 
-function killStep(oldMaster: NodeSnapshot): FailoverStep {
+function killStep(oldMaster: NodeSnapshot): NodeCommandStep {
   const what = text('Kill {0}, because it might otherwise come back as a second master', oldMaster.name);
-  return createFailoverStep(oldMaster, what, `docker kill ${oldMaster.container?.name}`);
+  return createNodeCommandStep(oldMaster, what, `docker kill ${oldMaster.container?.name}`);
 }
 
 function promoteMethodFor(snapshot: TopologySnapshot): PromoteMethod {

@@ -10,13 +10,13 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, requireContainer } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import { releaseHolds } from '../holds/release-holds';
 import { recordDataLossConsent } from '../newest-copy/record-stop';
 import { createFailoverNodeResolver, type FailoverNode, readRole } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
-import type { Task, Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
+import { releasePromotionBlocks } from '../promotion-blocks/release-promotion-blocks';
 import { WriteBlocks } from '../write-pause/write-blocks';
 import { backUpOverwrittenNodes } from './back-up-overwritten';
 import { checkFailoverReadiness, probeReplicaOfRefusal, readEvictionsAndRemarks } from './check-readiness';
@@ -61,22 +61,22 @@ interface PromoteOptions {
  * @throws Failure naming the node that did not respond as expected; Cancelled until the replica is promoted
  */
 export async function runPromotion(
-  work: Work,
+  scope: OperationScope,
   topologyId: string,
   nodeId: string,
   method: PromoteMethod,
   { isBeforeOldMasterStart = false, areOverwritesBackedUp }: PromoteOptions = {},
 ): Promise<FailoverOutcome> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   await monitor.connect();
-  let topology = await monitor.query(topologyId);
+  let topology = await monitor.queryNodesOrThrow(topologyId);
   // Before the plan is final, because the master may return or be replaced during the wait.
   if (
     method === 'force' &&
-    (await waitUntilElectable({ ...work, topology }, replanPromotion(topology, nodeId, method), true))
+    (await waitUntilElectable({ ...scope, topology }, replanPromotion(topology, nodeId, method), true))
   )
-    topology = await monitor.query(topologyId);
-  const task = { monitor, topology, operation };
+    topology = await monitor.queryNodesOrThrow(topologyId);
+  const topologyScope = { monitor, topology, operation };
   const promotion = {
     ...replanPromotion(topology, nodeId, method),
     ...(areOverwritesBackedUp && { overwrites: [] }),
@@ -84,19 +84,19 @@ export async function runPromotion(
     ...(isBeforeOldMasterStart && { masterToKill: undefined }),
   };
   try {
-    const outcome = await executePromotion(task, promotion, isBeforeOldMasterStart);
+    const outcome = await executePromotion(topologyScope, promotion, isBeforeOldMasterStart);
     // The user has been told what the promoted replica lacks.
     const replacedIds = promotion.unresponsiveNodes.map(({ id }) => id);
     // Without a file that names its successor, only this record makes a master that we have just killed start as a replica.
     const isKilledUnreconfigured =
       promotion.masterToKill !== undefined && outcome.unreconfiguredOldMaster !== undefined;
-    if (isKilledUnreconfigured) await monitor.relist();
+    if (isKilledUnreconfigured) await monitor.relistTopologies();
     const stoppedReplacedNodes = topology.nodes
       .map((node) => (isKilledUnreconfigured && monitor.store.findNode(node.id)?.node) || node)
       .filter(({ id, container }) => replacedIds.includes(id) && container?.state === 'exited');
     if (!isBeforeOldMasterStart)
-      for (const node of stoppedReplacedNodes) await recordDataLossConsent(task, node);
-    await releaseHolds(work, topologyId, { replaced: replacedIds });
+      for (const node of stoppedReplacedNodes) await recordDataLossConsent(topologyScope, node);
+    await releasePromotionBlocks(scope, topologyId, { replacedMasterIds: replacedIds });
     return outcome;
   } finally {
     await monitor.queryNodes(topologyId);
@@ -104,27 +104,27 @@ export async function runPromotion(
 }
 
 async function executePromotion(
-  task: Task,
+  topologyScope: TopologyOperationScope,
   promotion: PromotionPlan,
   isBeforeOldMasterStart: boolean,
 ): Promise<FailoverOutcome> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = topologyScope;
   const { method } = promotion;
-  const failoverNodeOf = await createFailoverNodeResolver(task);
+  const failoverNodeOf = await createFailoverNodeResolver(topologyScope);
   const stepLog = new FailoverStepLog(operation, monitor.log);
   const successor = failoverNodeOf(promotion.to);
   const otherReplicas = promotion.otherReplicas.map(failoverNodeOf);
-  const readiness = await checkFailoverReadiness(task, {
+  const readiness = await checkFailoverReadiness(topologyScope, {
     to: successor,
     otherReplicas,
     isBeforeOldMasterStart,
   }).catch(rethrowAsFailure(text('{0} was not promoted', successor.name)));
-  await using writeBlocks = new WriteBlocks(task);
-  stepLog.remarks.push(...(await backUpOverwrittenNodes(task, promotion.overwrites, writeBlocks)));
+  await using writeBlocks = new WriteBlocks(topologyScope);
+  stepLog.remarks.push(...(await backUpOverwrittenNodes(topologyScope, promotion.overwrites, writeBlocks)));
   // Comparing takes time, in which the master may have returned or been replaced.
   if (promotion.overwrites.length > 0)
-    replanPromotion(await monitor.query(topology.id), promotion.to.id, method);
-  const saveRoles = await createRoleSaver(task);
+    replanPromotion(await monitor.queryNodesOrThrow(topology.id), promotion.to.id, method);
+  const saveRoles = await createRoleSaver(topologyScope);
   throwIfCancelled(operation.signal);
   writeBlocks.assertNoBlockLapsed();
   const engine = await monitor.connect();
@@ -142,7 +142,7 @@ async function executePromotion(
   }
   // Done before there is a new master: if this process dies now, none of the old ones comes back as a second master.
   const reconfiguration =
-    method === 'promote' ? await reconfigureOldMasters(task, promotion, stepLog) : undefined;
+    method === 'promote' ? await reconfigureOldMasters(topologyScope, promotion, stepLog) : undefined;
   stepLog.report(text('Promoting {0}', successor.name));
   const context = {
     to: successor,
@@ -156,7 +156,7 @@ async function executePromotion(
   try {
     checks =
       method === 'promote'
-        ? await promoteAndRedirect(task, context, promotion.sentinels.map(failoverNodeOf))
+        ? await promoteAndRedirect(topologyScope, context, promotion.sentinels.map(failoverNodeOf))
         : await promoteClusterReplica(context, respondingDataNodes(topology).map(failoverNodeOf), method);
   } catch (error) {
     if (error instanceof LockLostFailure) throw error;
@@ -218,11 +218,11 @@ async function assertAcceptsReplicaOf(replica: FailoverNode): Promise<void> {
  * @returns functions that restart the killed master as a replica, or undo the reconfiguration
  */
 async function reconfigureOldMasters(
-  { monitor, topology }: Task,
+  { monitor, topology }: TopologyOperationScope,
   { unresponsiveNodes, to, masterToKill }: PromotionPlan,
   stepLog: FailoverStepLog,
 ) {
-  await monitor.relist();
+  await monitor.relistTopologies();
   const currentTopology = monitor.store.get(topology.id) ?? topology;
   const { unreconfiguredNodes, undo } = await reconfigureStoppedAsReplicas(
     monitor,
@@ -267,7 +267,7 @@ function replanPromotion(topology: TopologySnapshot, nodeId: string, method: Pro
 }
 
 const respondingDataNodes = (topology: TopologySnapshot) =>
-  topology.nodes.filter((n) => n.answer.kind === 'data').map(toNodeRef);
+  topology.nodes.filter((n) => n.pollResult.kind === 'data').map(toNodeRef);
 
 interface PromotionContext
   extends Pick<FailoverContext, 'to' | 'otherReplicas' | 'steps' | 'saveRoles' | 'isNewMasterWritable'> {
@@ -281,7 +281,7 @@ interface PromotionContext
  * @throws Failure
  */
 async function promoteAndRedirect(
-  task: Task,
+  topologyScope: TopologyOperationScope,
   { to, otherReplicas, steps, saveRoles, isNewMasterWritable, canAllReplicasFollow }: PromotionContext,
   sentinels: readonly FailoverNode[],
 ): Promise<ReadinessCheck[]> {
@@ -290,20 +290,20 @@ async function promoteAndRedirect(
   const sentinelUpdate =
     sentinels.length === 0
       ? undefined
-      : await readSentinelDeployment(task, sentinels)
+      : await readSentinelDeployment(topologyScope, sentinels)
           .then((deployment) => prepareSentinelUpdate(deployment, steps))
           .catch(warn);
   await promoteToMaster(to);
   steps.report(text('{0} is master', to.name));
   try {
-    await settleAll(otherReplicas.map((o) => redirectReplica(o, to)));
+    await awaitAllThenThrow(otherReplicas.map((o) => redirectReplica(o, to)));
   } finally {
     await sentinelUpdate?.master(to).catch(warn);
     await sentinelUpdate?.restoreSettings().catch(warn);
     steps.remarks.push(...(await saveRoles(to, otherReplicas)));
   }
   if (sentinels.length > 0) {
-    const masterName = monitoredMasterName(task.topology);
+    const masterName = monitoredMasterName(topologyScope.topology);
     const { what, outcome, evidence } = await verifySentinelsReportMaster(to, {
       sentinels,
       name: masterName,

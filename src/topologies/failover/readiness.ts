@@ -20,7 +20,7 @@ import {
 } from '../nodes/memory-limits';
 
 /** The settings and INFO fields that a data node reports right before a failover. */
-export interface FailoverParticipant extends ServerSettings {
+export interface FailoverNodeSettings extends ServerSettings {
   readonly name: string;
   readonly info: ReadonlyMap<string, string>;
   /** SHA-256 of `masterauth` in hex, as ACL LIST shows passwords; undefined if it is not set. */
@@ -28,13 +28,13 @@ export interface FailoverParticipant extends ServerSettings {
 }
 
 /** The user as which a node logs in to its master. Without a password, it does not log in. */
-export const replicationUser = ({ config, masterauthHash }: FailoverParticipant): string =>
+export const replicationUser = ({ config, masterauthHash }: FailoverNodeSettings): string =>
   (masterauthHash && config?.get('masteruser')) || 'default';
 
 /** Why a node could not replicate the new master at this address, and what to change; undefined if nothing shows that. */
 export function findReplicationProblem(
-  follower: FailoverParticipant,
-  successor: FailoverParticipant,
+  follower: FailoverNodeSettings,
+  successor: FailoverNodeSettings,
   address: Pick<NodeRef, 'ip' | 'port'>,
 ): Text | undefined {
   return (
@@ -44,7 +44,10 @@ export function findReplicationProblem(
   );
 }
 
-function findBindProblem({ name, config, users, info }: FailoverParticipant, host: string): Text | undefined {
+function findBindProblem(
+  { name, config, users, info }: FailoverNodeSettings,
+  host: string,
+): Text | undefined {
   if (!config || isLocalhost(host)) return undefined;
   const bindAddresses = (config.get('bind') ?? '').split(' ').filter(Boolean);
   if (bindAddresses.length > 0 && bindAddresses.every((address) => isLoopback(address.replace(/^-/, ''))))
@@ -69,8 +72,8 @@ function findBindProblem({ name, config, users, info }: FailoverParticipant, hos
 }
 
 function findTlsProblem(
-  follower: FailoverParticipant,
-  successor: FailoverParticipant,
+  follower: FailoverNodeSettings,
+  successor: FailoverNodeSettings,
   port: number,
 ): Text | undefined {
   if (!follower.config || !successor.config) return undefined;
@@ -92,8 +95,8 @@ function findTlsProblem(
 
 /** Follows the handshake in replication.c, syncWithMaster. */
 function findReplicaLoginProblem(
-  follower: FailoverParticipant,
-  successor: FailoverParticipant,
+  follower: FailoverNodeSettings,
+  successor: FailoverNodeSettings,
 ): Text | undefined {
   if (!follower.config || !successor.users) return undefined;
   const user = replicationUser(follower);
@@ -135,11 +138,11 @@ function findReplicaLoginProblem(
  * @param master undefined if it is lost; its limit then shows only in how much the replica holds
  */
 export function describeFailoverMemoryLoss(
-  { name, info }: FailoverParticipant,
-  master: FailoverParticipant | undefined,
+  { name, info }: FailoverNodeSettings,
+  master: FailoverNodeSettings | undefined,
 ): Text | undefined {
   const memory = parseServerMemory(info);
-  if (memory.limit === 0 || memory.used <= memory.limit) return undefined;
+  if (memory.maxmemoryBytes === 0 || memory.usedBytes <= memory.maxmemoryBytes) return undefined;
   if (
     master
       ? hasCompatibleMaxmemory(memory, parseServerMemory(master.info))
@@ -149,21 +152,21 @@ export function describeFailoverMemoryLoss(
   return text(
     '{0} uses {1} of memory, but as master it has to stay within its maxmemory of {2}. {3}',
     name,
-    formatBytes(memory.used),
-    formatBytes(memory.limit),
+    formatBytes(memory.usedBytes),
+    formatBytes(memory.maxmemoryBytes),
     describeMaxmemoryBehavior(memory),
   );
 }
 
 /** Whether a replica is beyond its limit, and may find nothing to evict as master. */
-export function mayStayOverMaxmemory({ info }: FailoverParticipant): boolean {
-  const { used, limit, evictionPolicy } = parseServerMemory(info);
+export function mayStayOverMaxmemory({ info }: FailoverNodeSettings): boolean {
+  const { usedBytes: used, maxmemoryBytes: limit, evictionPolicy } = parseServerMemory(info);
   return limit > 0 && used > limit && !evictionPolicy.startsWith('allkeys-');
 }
 
 /** Why a replica would reject writes as master. These settings have no effect until it is one. */
 export function describeWriteRejections(
-  { name, info, config }: FailoverParticipant,
+  { name, info, config }: FailoverNodeSettings,
   replicaCount: number,
 ): Text[] {
   const losses: Text[] = [];
@@ -209,7 +212,10 @@ function aclRulesCover(offeredRules: readonly string[], neededRules: readonly st
 }
 
 /** Describes the clients of the master that could no longer work after the failover. */
-export function describeAccessLosses(master: FailoverParticipant, successor: FailoverParticipant): Text[] {
+export function describeClientsLosingAccess(
+  master: FailoverNodeSettings,
+  successor: FailoverNodeSettings,
+): Text[] {
   const differingAclEntries = differingAclUsers(master, successor);
   const isCovered = (key: string): boolean =>
     !differingAclEntries.includes(key) ||
@@ -239,7 +245,7 @@ export function describeAccessLosses(master: FailoverParticipant, successor: Fai
 }
 
 /** Such as `redis 7.0`. */
-function productAndMinorVersionOf({ info }: FailoverParticipant): string {
+function productAndMinorVersionOf({ info }: FailoverNodeSettings): string {
   const { product, version } = parseServerFacts(info);
   return `${product} ${withoutPatchNumber(version)}`;
 }
@@ -256,8 +262,8 @@ const CLIENT_VISIBLE_SETTINGS = [
 
 /** Differences that do not prevent a failover, but that the user should know of afterwards. */
 export function settingDifferenceRemarks(
-  master: FailoverParticipant,
-  successor: FailoverParticipant,
+  master: FailoverNodeSettings,
+  successor: FailoverNodeSettings,
 ): Text[] {
   const remarks: Text[] = [];
   const names = [

@@ -2,11 +2,11 @@ import type { Engine } from '../../core/docker/engine';
 import { replaceContainerFile } from '../../core/docker/files/file-owners';
 import { readRegularFile } from '../../core/docker/files/files';
 import { readServerStartup } from '../../core/docker/servers/read-startup';
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { applyConfigChange } from '../../core/model/config/edit';
 import { findConfigSaveObstacle } from '../../core/model/config/saving';
 import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
@@ -101,7 +101,7 @@ async function writeReplicaOfToConfig(
   const writeConfig = (content: Buffer) =>
     replaceContainerFile(engine, containerId, configFile, file, content);
   // latin1 preserves every byte: a password may not be valid UTF-8.
-  const change = { remove: ['replicaof'], add: [`replicaof ${master.ip} ${master.port}`] };
+  const change = { directivesToRemove: ['replicaof'], linesToAdd: [`replicaof ${master.ip} ${master.port}`] };
   await writeConfig(Buffer.from(applyConfigChange(file.content.toString('latin1'), change), 'latin1'));
   return () => writeConfig(file.content);
 }

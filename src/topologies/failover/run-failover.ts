@@ -1,4 +1,3 @@
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import {
   Cancelled,
   errorMessage,
@@ -8,13 +7,14 @@ import {
 } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLostFailure } from '../../core/model/operation-context';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { text } from '../../core/model/text';
 import { slotOwningMasters } from '../../core/model/topology';
 import { waitForNodesToLoad } from '../nodes/await-loading';
 import { createFailoverNodeResolver } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { rethrowAsFailure, retryableFailure } from '../nodes/server-errors';
 import { shardOfNode } from '../nodes/shard-roles';
-import type { Task, Work } from '../nodes/task';
 import { writePauseStrategyFor } from '../write-pause/pause-writes';
 import { checkFailoverReadiness, readEvictionsAndRemarks } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
@@ -43,14 +43,14 @@ import { waitUntilElectable } from './until-electable';
  * that did not respond as expected; Cancelled
  */
 export async function runFailover(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   topologyId: string,
   nodeId: string | undefined,
   confirmedPlan?: RoleSwitchPlan,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {
   await monitor.connect();
-  const initialTopology = await monitor.query(topologyId);
+  const initialTopology = await monitor.queryNodesOrThrow(topologyId);
   // A replica refuses REPLICAOF while it loads, and would go on following the old master.
   const shard = shardOfNode(initialTopology, nodeId);
   const loadingReplicas = shard?.master ? shard.replicas.filter(isLoadingData) : [];
@@ -76,19 +76,19 @@ export async function runFailover(
 
 /** @throws Failure, Cancelled */
 export async function executeFailover(
-  task: Task,
+  scope: TopologyOperationScope,
   plan: RoleSwitchPlan,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {
-  const { monitor, topology, operation } = task;
-  const failoverNodeOf = await createFailoverNodeResolver(task);
+  const { monitor, topology, operation } = scope;
+  const failoverNodeOf = await createFailoverNodeResolver(scope);
   const stepLog = new FailoverStepLog(operation, monitor.log);
   const roles = {
     master: failoverNodeOf(plan.master),
     to: failoverNodeOf(plan.to),
     otherReplicas: plan.otherReplicas.map(failoverNodeOf),
   };
-  const readiness = await checkFailoverReadiness(task, roles).catch(
+  const readiness = await checkFailoverReadiness(scope, roles).catch(
     rethrowAsFailure(text('{0} could not be failed over', plan.master.name)),
   );
   let isPromoted = false;
@@ -100,7 +100,7 @@ export async function executeFailover(
     steps: stepLog,
     signal: operation.signal,
     ...options,
-    saveRoles: await createRoleSaver(task),
+    saveRoles: await createRoleSaver(scope),
     onPromoted: () => {
       isPromoted = true;
     },
@@ -124,7 +124,7 @@ export async function executeFailover(
   });
   if (plan.method !== 'clusterFailover') {
     const absentDataNodes = plan.unresponsiveNodes.filter(
-      (ref) => findNodeByRef(topology, ref)?.intended !== 'sentinel',
+      (ref) => findNodeByRef(topology, ref)?.intendedRole !== 'sentinel',
     );
     await reconfigureStoppedAsReplicas(monitor, topology, absentDataNodes, plan.to, stepLog);
     stepLog.remarks.push(...stillLoadingRemarks(topology, absentDataNodes));
@@ -138,7 +138,7 @@ export async function executeFailover(
    */
   async function reconfigureStoppedNodes(): Promise<NodeRef[]> {
     await operation.assertLockHeld?.();
-    await monitor.relist();
+    await monitor.relistTopologies();
     const currentTopology = monitor.store.get(topology.id) ?? topology;
     const nodes = [plan.master, ...plan.otherReplicas, ...plan.unresponsiveNodes];
     const { unreconfiguredNodes } = await reconfigureStoppedAsReplicas(
@@ -161,10 +161,10 @@ export async function executeFailover(
         return failOverReplication(context);
       case 'announce':
       case 'monitor':
-        return failOverSentinel(context, await readSentinelDeployment(task, sentinels));
+        return failOverSentinel(context, await readSentinelDeployment(scope, sentinels));
       case 'clusterFailover': {
-        await waitUntilElectable(task, plan);
-        const respondingNodes = topology.nodes.filter((n) => n.answer.kind === 'data');
+        await waitUntilElectable(scope, plan);
+        const respondingNodes = topology.nodes.filter((n) => n.pollResult.kind === 'data');
         const voters = slotOwningMasters(topology).map(toNodeRef).map(failoverNodeOf);
         return failOverCluster(context, respondingNodes.map(toNodeRef).map(failoverNodeOf), voters);
       }

@@ -4,15 +4,15 @@ import type { Log } from '../../core/model/log';
 import { type Text, text } from '../../core/model/text';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import type { FailoverNode } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { rethrowAsFailure } from '../nodes/server-errors';
 import { readStartConfigs, saveSettingsToConfigFile } from '../nodes/start-config';
-import type { Task } from '../nodes/task';
 
 /** Makes roles survive a restart. @returns remarks about the nodes where that was not possible */
 export type RoleSaver = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;
 
 /** Reads everything that is needed to save the roles, before any role changes. @throws Failure */
-export async function createRoleSaver({ monitor, topology }: Task): Promise<RoleSaver> {
+export async function createRoleSaver({ monitor, topology }: TopologyOperationScope): Promise<RoleSaver> {
   if (topology.origin !== 'discovered' || topology.shape === 'cluster')
     return (master, replicas) => rewriteNodeConfigs([master, ...replicas], monitor.log);
   const startConfigs = await readStartConfigs(monitor, topology).catch(
@@ -46,7 +46,7 @@ export async function rewriteNodeConfigs(nodes: readonly FailoverNode[], log: Lo
   const unsavedNodeNames = await Promise.all(
     nodes.map(async (node) => {
       const [reply] = await node.connection
-        .batch([CONFIG_REWRITE_COMMAND], 5000)
+        .runAllSettled([CONFIG_REWRITE_COMMAND], 5000)
         .catch((error: unknown) => [error]);
       if (reply === 'OK') return [];
       log.warn(`${node.name}: its configuration was not saved: ${errorMessage(reply)}`);

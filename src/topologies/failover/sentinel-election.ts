@@ -75,7 +75,9 @@ async function requestVote(
   epoch: number,
 ): Promise<string> {
   const master = { ip: masterFields?.get('ip') ?? '', port: Number(masterFields?.get('port')) };
-  const [reply] = await sentinel.connection.batch([sentinelVoteRequestCommand(leaderRunId, master, epoch)]);
+  const [reply] = await sentinel.connection.runAllSettled([
+    sentinelVoteRequestCommand(leaderRunId, master, epoch),
+  ]);
   if (reply instanceof ServerError) return reply.message;
   const [, votedLeader, votedEpoch] = Array.isArray(reply) ? reply : [];
   return votedLeader === leaderRunId && Number(votedEpoch) === epoch
@@ -142,7 +144,7 @@ export async function announceMasterToSentinels(
     commands: readonly RedisCommand[],
   ): Promise<readonly unknown[]> => {
     const replies = await recipient.connection
-      .batch(commands, HELLO_TIMEOUT_MS)
+      .runAllSettled(commands, HELLO_TIMEOUT_MS)
       .catch((error: unknown) => [error]);
     const refusal = replies.find(isError);
     if (refusal)

@@ -12,8 +12,8 @@ import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { readRemonitorCommands } from '../create/configure-sentinels';
 import { type FailoverNode, handleHasAddress, readSentinelView } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readSentinelSetCommandsFromFile, readServerSettings } from '../nodes/server-settings';
-import type { Task } from '../nodes/task';
 import { checkEachNode, checkUntilPassed } from '../verify/checks';
 import {
   announceMasterToSentinels,
@@ -45,10 +45,10 @@ interface SentinelDeployment extends SentinelGroup {
  * @throws Failure, and connection errors
  */
 export async function readSentinelDeployment(
-  task: Task,
+  scope: TopologyOperationScope,
   sentinels: readonly FailoverNode[],
 ): Promise<SentinelDeployment> {
-  const { monitor, topology } = task;
+  const { monitor, topology } = scope;
   const masterName = monitoredMasterName(topology);
   const optionCommandsByLoneSentinel = new Map<FailoverNode, string[][]>();
   if (allSentinelViews(topology).every(({ view }) => view.otherSentinels.length === 0))
@@ -69,7 +69,7 @@ async function hasPasswordlessDataNodes(
   monitor: RedisServerAccess,
   { nodes }: TopologySnapshot,
 ): Promise<boolean> {
-  const node = nodes.find(({ answer }) => answer.kind === 'data');
+  const node = nodes.find(({ pollResult }) => pollResult.kind === 'data');
   const rules = node && (await readServerSettings(await monitor.connectionTo(node.id))).users?.get('default');
   return ['on', 'nopass'].every((rule) => rules?.includes(rule));
 }
@@ -159,7 +159,7 @@ export function verifySentinelsReportMaster(
     async (sentinel) => {
       const { masterIp, masterPort } = await readSentinelView(sentinel, name);
       const line = `${masterIp}:${masterPort}`;
-      return { ok: handleHasAddress(master, line), line };
+      return { ok: handleHasAddress(master, line), evidenceLine: line };
     },
   );
 }
@@ -206,14 +206,14 @@ export async function prepareSentinelUpdate(
 
 /** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRoute, NoReply */
 export async function redirectSentinels(
-  task: Task,
+  scope: TopologyOperationScope,
   sentinels: readonly FailoverNode[],
   master: FailoverNode,
 ): Promise<ReadinessCheck> {
-  const deployment = await readSentinelDeployment(task, sentinels);
+  const deployment = await readSentinelDeployment(scope, sentinels);
   const update = await prepareSentinelUpdate(
     deployment,
-    new FailoverStepLog(task.operation, task.monitor.log),
+    new FailoverStepLog(scope.operation, scope.monitor.log),
   );
   await update.master(master);
   await update.restoreSettings();
@@ -272,7 +272,7 @@ async function prepareLoneSentinelUpdate(
     // Whether the sentinel works with the new master is read back afterwards.
     restoreSettings: async () => {
       const why = (
-        await sendAndCollectErrors([...savedOptionCommands, ...remonitorCommands.settings], 5000)
+        await sendAndCollectErrors([...savedOptionCommands, ...remonitorCommands.settingCommands], 5000)
       ).find((error) => !isConfigRewriteError(error));
       if (why)
         stepLog.remarks.push(
@@ -323,7 +323,7 @@ function describeDisagreement(
   for (const replica of replicas) {
     const entries = replicaEntriesOf(view, replica);
     if (!entries[0]) return `${replica.name} not known`;
-    if (!entries.some(({ linkOk, flags }) => linkOk && flags.join() === 'slave'))
+    if (!entries.some(({ isMasterLinkUp: linkOk, flags }) => linkOk && flags.join() === 'slave'))
       return `${replica.name}: ${entries[0].flags.join()}, link not yet up`;
   }
   return undefined;

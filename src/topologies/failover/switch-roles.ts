@@ -12,10 +12,10 @@ import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../cor
 import { parseInfo } from '../../core/model/parse/info';
 import { render, type Text, text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import { NoRoute } from '../../core/redis/dial';
-import { isLoadingError, NoReply, ServerError } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { isLoadingError, NoReplyError, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
-import { DROP_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
+import { KILL_NORMAL_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
 import { type FailoverNode, readRole } from '../nodes/node-handle';
 import { CLIENT_UNPAUSE_COMMAND } from '../nodes/pause-commands';
 import {
@@ -110,7 +110,7 @@ export async function switchRoles(
     // sentinel that still sees the old one needs 10 s to agree.
     await notifySentinels?.();
     const finalCommands = [
-      ...(keepClientsConnected ? [] : [DROP_CLIENTS_COMMAND]),
+      ...(keepClientsConnected ? [] : [KILL_NORMAL_CLIENTS_COMMAND]),
       ...(plan.pauseMethod === 'pause' ? [CLIENT_UNPAUSE_COMMAND] : []),
     ];
     if (finalCommands.length > 0)
@@ -134,7 +134,7 @@ export async function switchRoles(
     }
   }
   for (const outcome of await redirections) if (outcome.status === 'rejected') throw outcome.reason;
-  return { writesPausedMs: writesResumedAt - pause.since, lostBytes: 0 };
+  return { writesPausedMs: writesResumedAt - pause.startedAtMs, lostBytes: 0 };
 }
 
 /**
@@ -143,7 +143,7 @@ export async function switchRoles(
  * @throws Failure
  */
 function assertPauseTimeLeft(pause: WritePause, master: FailoverNode): void {
-  if (pause.until - performance.now() > MIN_REMAINING_PAUSE_MS) return;
+  if (pause.expiresAtMs - performance.now() > MIN_REMAINING_PAUSE_MS) return;
   throw new Failure(text('Writes could not be paused long enough on {0}', master.name), {
     next: withNothingChanged(text('{0} is still the master.', master.name)),
     remedies: ['retry'],
@@ -174,7 +174,7 @@ export async function promoteToMaster(replica: FailoverNode): Promise<void> {
     const [reply, role] = await replica.sendUnderLock([PROMOTE_COMMAND, ['ROLE']], PROMOTE_TIMEOUT_MS);
     if (reply instanceof ServerError) throw reply;
     if (Array.isArray(role) && role[0] === 'master') return;
-    throw new NoReply(`it reports the role ${Array.isArray(role) ? String(role[0]) : String(role)}`);
+    throw new NoReplyError(`it reports the role ${Array.isArray(role) ? String(role[0]) : String(role)}`);
   } catch (error) {
     if (error instanceof LockLostFailure) throw error;
     const currentRole = await readRole(replica, QUERY_TIMEOUT_MS).catch((roleError: unknown) =>
@@ -213,10 +213,10 @@ async function demoteMaster(master: FailoverNode, successor: FailoverNode): Prom
     const readMissingBytes = () => readReplicaOffset(successor).then((offset) => finalOffset - offset);
     const missingBytes = await poll(readMissingBytes, (count) => count <= REPLICATION_PING_BYTES, {
       timeoutMs: IN_TRANSIT_TIMEOUT_MS,
-      everyMs: 2,
+      intervalMs: 2,
     });
     if (missingBytes <= REPLICATION_PING_BYTES) return;
-    throw new NoReply(`${successor.name} lacks ${missingBytes} bytes of its last moment`);
+    throw new NoReplyError(`${successor.name} lacks ${missingBytes} bytes of its last moment`);
   } catch (error) {
     if (error instanceof LockLostFailure) throw error;
     await undoDemotion(master, successor);
@@ -288,8 +288,8 @@ async function sendUntilAccepted(
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
   };
   const isTransient = (error: unknown): boolean =>
-    error instanceof NoReply || error instanceof NoRoute || isLoadingError(error);
-  return retry(send, isTransient, { timeoutMs, everyMs: 20 }).catch((error: unknown) => {
+    error instanceof NoReplyError || error instanceof NoRouteError || isLoadingError(error);
+  return retry(send, isTransient, { timeoutMs, intervalMs: 20 }).catch((error: unknown) => {
     throw error instanceof LockLostFailure ? error : toFailure(error);
   });
 }
@@ -374,7 +374,7 @@ export async function verifyRolesAfterFailover(
     CONVERGENCE_WAIT_OPTIONS,
     async (node) => {
       const role = await readRole(node, 1000);
-      return { ok: (role === 'master') === (node.ref.id === master.ref.id), line: role };
+      return { ok: (role === 'master') === (node.ref.id === master.ref.id), evidenceLine: role };
     },
   );
   const checks = await Promise.all([
@@ -399,7 +399,7 @@ export class FailoverStepLog {
   report(what: Text): void {
     const atMs = Math.round((performance.now() - this.#startedAt) * 10) / 10;
     this.log.debug(`${atMs} ms: ${render(what)}`);
-    this.operation.step(what);
+    this.operation.reportStep(what);
   }
 }
 

@@ -1,4 +1,4 @@
-import { isMasterReportedByPeer } from '../../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../../core/model/cluster-facts';
 import { Failure, withNothingChanged } from '../../core/model/failure';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import type { ClientListEntry } from '../../core/model/parse/client-list';
@@ -45,14 +45,14 @@ export function describeUnreachableNodeRisks(snapshot: TopologySnapshot, replica
   assertPasswordAccepted(affectedShards.flatMap(({ replicas }) => replicas));
   const oldMaster = masterOf(replica, snapshot);
   // We cannot kill a container that nobody lists. A cluster's master stops by itself once it is cut off.
-  if (!oldMaster?.container && snapshot.shape !== 'cluster' && snapshot.absentMachines)
-    return snapshot.absentMachines.map(({ name }) =>
+  if (!oldMaster?.container && snapshot.shape !== 'cluster' && snapshot.unreachableMachines)
+    return snapshot.unreachableMachines.map(({ name }) =>
       text(
         'The machine {0} cannot be asked. If the old master is on it, that may still be running, and any further writes that it accepts will be lost.',
         name,
       ),
     );
-  return oldMaster && isMasterReportedByPeer(oldMaster, snapshot)
+  return oldMaster && isMasterAccordingToPeers(oldMaster, snapshot)
     ? [
         text(
           '{0} is still running as master, and cannot be told to give up that role. Any further writes that it accepts will be lost.',
@@ -64,9 +64,9 @@ export function describeUnreachableNodeRisks(snapshot: TopologySnapshot, replica
 
 /** Names the connected replicas that cannot be redirected. They lose nothing, because a replica passes writes on. */
 export function unredirectedReplicaRemarks(snapshot: TopologySnapshot, masterId: string): Text[] {
-  const { name, answer } = findNodeByName(snapshot, masterId);
-  if (answer.kind !== 'data' || answer.replication.role !== 'master' || answer.cluster) return [];
-  return answer.replication.replicas
+  const { name, pollResult } = findNodeByName(snapshot, masterId);
+  if (pollResult.kind !== 'data' || pollResult.replication.role !== 'master' || pollResult.cluster) return [];
+  return pollResult.replication.replicas
     .flatMap(({ ip, port }) => findNodeAt(snapshot, ip, port) ?? [])
     .filter((replica) => refusesOurPassword(replica) || !replica.container)
     .map((replica) => text('{0} could not be reconfigured, so it still replicates {1}.', replica.name, name));
@@ -103,11 +103,11 @@ export function findUnnotifiableSentinels(
   );
   const isSentinelDown = (node: NodeSnapshot | undefined): boolean =>
     node?.container !== undefined &&
-    node.intended === 'sentinel' &&
+    node.intendedRole === 'sentinel' &&
     !observedRole(node) &&
     !refusesOurPassword(node);
   const informedIds = [
-    ...snapshot.nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.myId : [])),
+    ...snapshot.nodes.flatMap(({ pollResult }) => (pollResult.kind === 'sentinel' ? pollResult.myId : [])),
     ...views
       .flatMap(({ otherSentinels }) => otherSentinels)
       .flatMap(({ runId, ip, port }) =>
@@ -116,7 +116,7 @@ export function findUnnotifiableSentinels(
   ];
   // Before Redis 6.2, a sentinel does not tell its id.
   const isMatchedByHostOnly = (node: NodeSnapshot): boolean =>
-    isSentinelDown(node) || (node.answer.kind === 'sentinel' && node.answer.myId === '');
+    isSentinelDown(node) || (node.pollResult.kind === 'sentinel' && node.pollResult.myId === '');
   const informedHosts = snapshot.nodes.filter(isMatchedByHostOnly).map(hostOf);
   return clients.filter(
     ({ id, host }) =>

@@ -11,8 +11,8 @@ import { findNodeAt, requireContainer, slotOwningMasters } from '../../core/mode
 import { timeLimits } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
 import { queryConfigValue } from '../nodes/keyspace';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { isServerRequestError, rethrowAsFailure } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_TAIL_LINES = 1000;
@@ -29,17 +29,17 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
  * @throws Failure, Cancelled
  */
 export async function waitUntilElectable(
-  task: Task,
+  scope: TopologyOperationScope,
   { to: successor, otherReplicas }: { readonly to: NodeRef; readonly otherReplicas: readonly NodeRef[] },
   isForced = false,
 ): Promise<boolean> {
-  const { monitor, topology } = task;
-  const { signal, step } = task.operation;
+  const { monitor, topology } = scope;
+  const { signal, reportStep: step } = scope.operation;
   const replicas = [successor, ...otherReplicas].flatMap(({ id }) =>
     topology.nodes.filter((node) => node.id === id),
   );
   const someServer = (nodes: readonly NodeSnapshot[], predicate: (server: ServerFacts) => boolean): boolean =>
-    nodes.some(({ answer }) => answer.kind === 'data' && predicate(answer.server));
+    nodes.some(({ pollResult }) => pollResult.kind === 'data' && predicate(pollResult.server));
   const candidateHasCooldown = someServer(replicas.slice(0, 1), hasElectionCooldown);
   const votersHaveCooldown = someServer(slotOwningMasters(topology), hasVoteCooldown);
   if (!candidateHasCooldown && !votersHaveCooldown) return false;
@@ -51,7 +51,7 @@ export async function waitUntilElectable(
   const [nodeTimeoutSetting, ...elections] = await Promise.all([
     readNodeTimeout(),
     ...replicas.map((node) =>
-      readElections(task, node).catch((error: unknown): ClusterElection[] => {
+      readElections(scope, node).catch((error: unknown): ClusterElection[] => {
         if (node.id === successor.id || !isServerRequestError(error)) throw error;
         // A broken bystander must not prevent a failover.
         monitor.log.warn(`the elections of ${node.name} are unknown: ${errorMessage(error)}`);
@@ -86,14 +86,17 @@ export async function waitUntilElectable(
   return true;
 }
 
-async function readElections({ monitor, operation }: Task, node: NodeSnapshot): Promise<ClusterElection[]> {
+async function readElections(
+  { monitor, operation }: TopologyOperationScope,
+  node: NodeSnapshot,
+): Promise<ClusterElection[]> {
   const engine = await monitor.connect();
   const warnUnreadable = warnOnError(monitor.log, `the elections of ${node.name}`, isFailure);
   const tail = readLogTail(engine, requireContainer(node).id, LOG_TAIL_LINES, operation.signal, {
     timestamps: true,
   });
   const log = (await tail.catch(warnUnreadable)) ?? '';
-  const [serverInfo, clusterInfo, masterClient] = await (await monitor.connectionTo(node.id)).batch(
+  const [serverInfo, clusterInfo, masterClient] = await (await monitor.connectionTo(node.id)).runAllSettled(
     [
       ['INFO', 'server'],
       ['CLUSTER', 'INFO'],

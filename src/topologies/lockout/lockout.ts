@@ -30,7 +30,7 @@ const isUncategorized = ({ flags, categories }: ServerCommandInfo): boolean =>
   !categories.some((category) => category === '@write' || category === '@read');
 
 /** The rules that keep a user from the data. @param commands undefined if the server does not list them */
-export const denyDataRules = (commands: readonly ServerCommandInfo[] | undefined): string[] => [
+export const aclRulesDenyingData = (commands: readonly ServerCommandInfo[] | undefined): string[] => [
   '-@read',
   '-@write',
   ...(commands
@@ -43,7 +43,10 @@ export const denyDataRules = (commands: readonly ServerCommandInfo[] | undefined
  * skip parts of its append-only file (core/model/config/acl.ts).
  * @param hasSentinels they send CONFIG REWRITE in one transaction with each change of role, so it has to stay allowed
  */
-export const denySaveRules = (commands: readonly ServerCommandInfo[], hasSentinels: boolean): string[] =>
+export const aclRulesDenyingSave = (
+  commands: readonly ServerCommandInfo[],
+  hasSentinels: boolean,
+): string[] =>
   commands
     .flatMap(({ subcommands }) => subcommands)
     .filter((name) => name === 'acl|save' || (name === 'config|rewrite' && !hasSentinels))

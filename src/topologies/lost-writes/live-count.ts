@@ -14,14 +14,13 @@ export async function countUnreplicatedWritesFromBacklog(
   topology: TopologySnapshot,
   nodeId: string,
 ): Promise<void> {
-  const { master, heir: successor } =
-    findReplacedMasters(topology).find((one) => one.master.id === nodeId) ?? {};
+  const { master, successor } = findReplacedMasters(topology).find((one) => one.master.id === nodeId) ?? {};
   if (!master || !successor) return;
-  const task = { monitor, topology, operation: { signal: NEVER_ABORTED, step: () => {} } };
-  const backlogWrites = await readUnreplicatedWrites(task, master).catch(
+  const scope = { monitor, topology, operation: { signal: NEVER_ABORTED, reportStep: () => {} } };
+  const backlogWrites = await readUnreplicatedWrites(scope, master).catch(
     warnOnError(monitor.log, `counting the writes of ${master.name}`),
   );
   const { offset, count } = backlogWrites?.after.find(({ node }) => node === successor.id) ?? {};
   if (backlogWrites && offset !== undefined && count !== undefined)
-    monitor.store.setBacklogWriteCount(topology.id, { after: offset, end: backlogWrites.end, count });
+    monitor.store.setBacklogWriteCount(topology.id, { afterOffset: offset, end: backlogWrites.end, count });
 }

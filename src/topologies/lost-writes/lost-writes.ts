@@ -18,7 +18,7 @@ import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { BACKUP_MOUNT_DIR, backupVolumeName } from '../backup/backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from '../backup/backup-volume';
 import { findHelperImage } from '../backup/export-backup';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { findReplacedMasters, type ReplacedMaster } from './replaced-masters';
 
 export interface LostWritesReport {
@@ -37,8 +37,8 @@ export interface CurrentWriteLosses {
   /**
    * The losses that have not been dismissed, oldest first. If there is nothing else to show, the last dismissed loss.
    */
-  readonly lost: readonly (readonly [ActivityEntry, LostWritesReport])[];
-  readonly atStake: readonly LostWritesReport[];
+  readonly pastLosses: readonly (readonly [ActivityEntry, LostWritesReport])[];
+  readonly writesAtRisk: readonly LostWritesReport[];
 }
 
 /** The nodes should just have been queried. @throws Failure, Cancelled */
@@ -55,17 +55,17 @@ export async function listCurrentWriteLosses(
   const pastLosses: [ActivityEntry, LostWritesReport][] = [];
   for (const entry of newLosses.length + pendingLosses.length > 0 ? newLosses : entries.slice(-1))
     pastLosses.push([entry, await listLostWrites(app, entry, operation)]);
-  return { lost: pastLosses, atStake: pendingLosses };
+  return { pastLosses, writesAtRisk: pendingLosses };
 }
 
 /** The writes that a master will discard. Clients wait a moment while they are read. @throws Failure, Cancelled */
 async function listPendingLostWrites(
   { monitor }: Pick<Application, 'monitor'>,
   topology: TopologySnapshot,
-  { master, heir: successor }: ReplacedMaster,
+  { master, successor }: ReplacedMaster,
   operation: OperationContext,
 ): Promise<LostWritesReport> {
-  operation.step(text('Reading the replication backlog of {0}', master.name));
+  operation.reportStep(text('Reading the replication backlog of {0}', master.name));
   const backlogWrites = await readUnreplicatedWrites({ monitor, topology, operation }, master);
   const divergenceOffset = backlogWrites?.after.find(
     ({ node, count }) => node === successor.id && count !== undefined,
@@ -159,11 +159,11 @@ function explainMissingWriteList({ lostData: loss }: ActivityEntry, backup: Back
 }
 
 async function readWriteList(
-  { monitor, operation }: Work<Application['monitor']>,
+  { monitor, operation }: OperationScope<Application['monitor']>,
   backup: Backup,
 ): Promise<ReplicatedWrite[]> {
   const { signal } = operation;
-  operation.step(text('Reading the backup {0}', backup.name));
+  operation.reportStep(text('Reading the backup {0}', backup.name));
   const engine = await monitor.connect();
   await assertBackupVolumeExists(engine, backup);
   const mount = { image: await findHelperImage(engine, backup, operation), volume: backupVolumeName(backup) };

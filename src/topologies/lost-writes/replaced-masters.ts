@@ -1,4 +1,4 @@
-import { promotionPointsInInfo } from '../../core/model/losses/stream-forks';
+import { promotionPointsInInfo } from '../../core/model/losses/divergence-points';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { mastersOf, replicationOf } from '../../core/model/topology';
 import { findReplacingMaster } from '../partition/plan-heal';
@@ -6,7 +6,7 @@ import { findReplacingMaster } from '../partition/plan-heal';
 /** A master that is still running although another node has replaced it. */
 export interface ReplacedMaster {
   readonly master: NodeSnapshot;
-  readonly heir: NodeSnapshot;
+  readonly successor: NodeSnapshot;
 }
 
 export const findReplacedMasters = (topology: TopologySnapshot): ReplacedMaster[] =>
@@ -15,12 +15,14 @@ export const findReplacedMasters = (topology: TopologySnapshot): ReplacedMaster[
       topology.shape === 'replication'
         ? promotedReplicaOf(master, topology)
         : findReplacingMaster(master, topology);
-    return successor ? [{ master, heir: successor }] : [];
+    return successor ? [{ master, successor }] : [];
   });
 
 /** Without sentinels or a cluster, nothing says which master is right. Whoever promoted a replica has meant that one. */
 function promotedReplicaOf(master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
   const replicationId = replicationOf(master)?.replicationId;
-  const fork = promotionPointsInInfo(topology).find(({ parent }) => parent.replicationId === replicationId);
-  return topology.nodes.find(({ id }) => id === fork?.node);
+  const divergencePoint = promotionPointsInInfo(topology).find(
+    ({ parentStreamPosition: parent }) => parent.replicationId === replicationId,
+  );
+  return topology.nodes.find(({ id }) => id === divergencePoint?.node);
 }

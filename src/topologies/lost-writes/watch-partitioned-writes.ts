@@ -22,13 +22,13 @@ export function watchPartitionedWrites(
     const isBusy =
       store.runningDrills.length > 0 ||
       topology.runningOperations?.some(({ endedAt }) => endedAt === undefined);
-    if (isBusy || topology.nodes.some(({ answer }) => answer.kind === 'pending')) return;
+    if (isBusy || topology.nodes.some(({ pollResult }) => pollResult.kind === 'pending')) return;
     for (const node of topology.nodes) {
       const replicationId = replicationOf(node)?.replicationId;
       if (
         !replicationId ||
-        !node.soleWrites ||
-        node.soleWrites.most !== undefined ||
+        !node.unreplicatedWrites ||
+        node.unreplicatedWrites.most !== undefined ||
         countedReplicationIds.has(replicationId)
       )
         continue;

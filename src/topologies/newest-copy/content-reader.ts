@@ -13,9 +13,9 @@ import {
   withReadableConnection,
 } from '../compare-data/compare-contents';
 import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
+import type { OperationScope } from '../nodes/operation-scope';
 import { isExpectedError } from '../nodes/server-errors';
-import type { Work } from '../nodes/task';
-import { settleAll, waitWithProgress } from '../nodes/wait';
+import { awaitAllThenThrow, waitWithProgress } from '../nodes/wait';
 import type { TemporaryServer } from '../servers/temporary-server';
 import { aofContainsTailOf } from './file-contents';
 import { startTemporaryServerWithNodeData } from './load-files';
@@ -38,7 +38,7 @@ export class NodeContentReader {
   #hasUrgentCompareTimedOut = false;
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     private readonly getInspection: (
       node: NodeSnapshot,
     ) => Promise<NodeDataInspection & { readonly isEmpty: boolean }>,
@@ -52,8 +52,8 @@ export class NodeContentReader {
   async loadIntoTemporaryServer(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
     const { startup, files } = await this.getInspection(node);
     if (isPaused(node) && files?.kind !== 'aof') return undefined;
-    const engine = await this.work.monitor.connect();
-    const { step, signal } = this.work.operation;
+    const engine = await this.scope.monitor.connect();
+    const { reportStep: step, signal } = this.scope.operation;
     const load = files && (() => startTemporaryServerWithNodeData(engine, node, startup, files, signal));
     const stepText = text('Reading the data of {0}', node.name);
     return load && waitWithProgress(step, stepText, () => getOrCreate(this.#temporaryServers, node.id, load));
@@ -62,7 +62,9 @@ export class NodeContentReader {
   async close(): Promise<void> {
     const servers = await Promise.allSettled(this.#temporaryServers.values());
     this.#temporaryServers.clear();
-    await settleAll(servers.flatMap((one) => (one.status === 'fulfilled' ? [one.value.end()] : [])));
+    await awaitAllThenThrow(
+      servers.flatMap((one) => (one.status === 'fulfilled' ? [one.value.stopAndRemove()] : [])),
+    );
   }
 
   /** The keys in the files of a stopped node; NaN if they cannot be loaded. @throws Cancelled */
@@ -74,7 +76,7 @@ export class NodeContentReader {
   }
 
   /**
-   * Answers a `ShardQuestion` that compares the data of two nodes.
+   * Answers a `ShardFactRequest` that compares the data of two nodes.
    * @param isUrgent whether clients are waiting
    * @returns undefined if that would take too long
    * @throws Cancelled
@@ -87,7 +89,7 @@ export class NodeContentReader {
   ): Promise<DataComparisonResult | undefined> {
     return this.#withFallback(false, `${node.name} could not be compared with ${other.name}`, async () => {
       if (aspect === 'commands') {
-        const [nodeCommands = '', otherCommands = ''] = await settleAll(
+        const [nodeCommands = '', otherCommands = ''] = await awaitAllThenThrow(
           [node, other].map((one) => this.#readAofCommands(one)),
         );
         return aofContainsTailOf(nodeCommands, otherCommands);
@@ -99,7 +101,7 @@ export class NodeContentReader {
           (await this.#isTooLargeForUrgentCompare(other)))
       )
         return undefined;
-      this.work.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
+      this.scope.operation.reportStep(text('Comparing the data of {0} and {1}', node.name, other.name));
       return this.#withServer(node, (a) =>
         this.#withServer(other, (b) => this.#compareServers(aspect, a, b, isUrgent)),
       );
@@ -112,7 +114,7 @@ export class NodeContentReader {
     otherServer: ConnectedServer | undefined,
     isUrgent: boolean,
   ): Promise<DataComparisonResult | undefined> {
-    const cancelSignal = this.work.operation.signal;
+    const cancelSignal = this.scope.operation.signal;
     const signal = isUrgent
       ? AbortSignal.any([cancelSignal, AbortSignal.timeout(URGENT_COMPARE_TIMEOUT_MS)])
       : cancelSignal;
@@ -134,18 +136,18 @@ export class NodeContentReader {
 
   async #withFallback<T>(fallback: T, failureMessage: string, read: () => Promise<T>): Promise<T> {
     return (
-      (await read().catch(warnOnError(this.work.monitor.log, failureMessage, isExpectedError))) ?? fallback
+      (await read().catch(warnOnError(this.scope.monitor.log, failureMessage, isExpectedError))) ?? fallback
     );
   }
 
   async #readAofCommands(node: NodeSnapshot): Promise<string> {
-    const path = (await this.getInspection(node)).files?.parts.at(-1)?.path;
+    const path = (await this.getInspection(node)).files?.aofParts.at(-1)?.path;
     const file = path
       ? await readContainerFile(
-          await this.work.monitor.connect(),
+          await this.scope.monitor.connect(),
           requireContainer(node).id,
           path,
-          this.work.operation.signal,
+          this.scope.operation.signal,
         )
       : undefined;
     return file?.toString('latin1') ?? '';
@@ -155,7 +157,7 @@ export class NodeContentReader {
     node: NodeSnapshot,
     compare: (server: ConnectedServer | undefined) => Promise<DataComparisonResult | undefined>,
   ): Promise<DataComparisonResult | undefined> {
-    if (canReply(node)) return withReadableConnection(this.work.monitor, node, compare);
+    if (canReply(node)) return withReadableConnection(this.scope.monitor, node, compare);
     if ((await this.getInspection(node)).isEmpty) return compare(undefined);
     const server = await this.loadIntoTemporaryServer(node);
     return server !== undefined && compare(server);

@@ -4,10 +4,10 @@ import {
   type DataComparisonResult,
   isRunningMaster,
   mayHaveData,
+  type ShardFactRequest,
   type ShardMember,
-  type ShardQuestion,
   type ShardState,
-  shardQuestionKey,
+  shardFactRequestKey,
 } from './shard';
 
 /** A replica reports the end of its link in whole seconds, and the engine notices an exit a moment late. */
@@ -19,11 +19,11 @@ const SAME_MOMENT_TOLERANCE_MS = 3000;
  */
 export class DataCopyComparer {
   /** The first fact that was needed but has not been read. The answers after it are worthless. */
-  question: ShardQuestion | undefined;
+  pendingFactRequest: ShardFactRequest | undefined;
   readonly #positionLinks: readonly StreamPositionLink[];
 
-  constructor(private readonly shard: Pick<ShardState, 'members' | 'answers'>) {
-    this.#positionLinks = shard.members.flatMap(({ copy }) => copy.links);
+  constructor(private readonly shard: Pick<ShardState, 'members' | 'comparisonResults'>) {
+    this.#positionLinks = shard.members.flatMap(({ dataCopy: copy }) => copy.positionLinks);
   }
 
   /** Whether it is proven that `a` has every write of `b`. Only then may `b` be dropped without a backup. */
@@ -33,14 +33,14 @@ export class DataCopyComparer {
 
   /** Like {@link hasAllWritesOf}, but without reading any keys. */
   hasAllWritesByHistory(a: ShardMember, b: ShardMember): boolean {
-    if (a === b || provablyHasAllWrites(a.copy, b.copy, this.#positionLinks)) return true;
+    if (a === b || provablyHasAllWrites(a.dataCopy, b.dataCopy, this.#positionLinks)) return true;
     if (a.state === 'silent' || b.state === 'silent') return false;
     // Say `a` and `b` are two failovers apart.
     // The log of the node that was master in between may link their replication ids.
     const unreadMember = [b, a, ...this.shard.members].find(
-      ({ state, copy }) => state !== 'silent' && !copy.hints,
+      ({ state, dataCopy: copy }) => state !== 'silent' && !copy.recencyHints,
     );
-    if (unreadMember) this.question ??= { about: 'details', node: unreadMember.id };
+    if (unreadMember) this.pendingFactRequest ??= { aspect: 'details', node: unreadMember.id };
     return false;
   }
 
@@ -48,13 +48,13 @@ export class DataCopyComparer {
    * Whether `a` has all that a master had when we were told to kill it. The writes of its very last moment may be missing,
    * which is what a kill is meant to show.
    */
-  hasWritesUpToKill(a: ShardMember, { killedAt }: ShardMember): boolean {
-    return killedAt !== undefined && hasReachedPosition(a.copy, killedAt, this.#positionLinks);
+  hasWritesUpToKill(a: ShardMember, { positionAtKill: killedAt }: ShardMember): boolean {
+    return killedAt !== undefined && hasReachedPosition(a.dataCopy, killedAt, this.#positionLinks);
   }
 
   /** Whether the copy of `b` needs a backup before it goes in favor of `a`, whatever is proven. */
   needsBackupDespiteProof(a: ShardMember, b: ShardMember): boolean {
-    const isFormerMaster = isRunningMaster(b) || b.masterUntil !== undefined;
+    const isFormerMaster = isRunningMaster(b) || b.exitedAsMasterAt !== undefined;
     return (
       isFormerMaster && this.#keyCountOf(b) > 0 && hasLostMostKeys(this.#keyCountOf(a), this.#keyCountOf(b))
     );
@@ -76,17 +76,17 @@ export class DataCopyComparer {
     return !mayHaveData(b) || this.#lookUpComparison('keys', a, b) === true;
   }
 
-  #keyCountOf({ id, state, copy }: ShardMember): number {
-    if (copy.keys === undefined && state === 'stopped')
-      this.question ??= { about: copy.hints ? 'count' : 'details', node: id };
-    return copy.keys ?? Number.NaN;
+  #keyCountOf({ id, state, dataCopy: copy }: ShardMember): number {
+    if (copy.keyCount === undefined && state === 'stopped')
+      this.pendingFactRequest ??= { aspect: copy.recencyHints ? 'count' : 'details', node: id };
+    return copy.keyCount ?? Number.NaN;
   }
 
   #seemsNewer(a: ShardMember, b: ShardMember): boolean {
     if (a.state === 'silent' || b.state === 'silent' || !mayHaveData(a)) return false;
     // Say a master was killed between two snapshots. Any complete copy is the better guess, unless it is even older.
-    if (b.copy.kind === 'stale' && a.copy.kind !== 'stale') return !wasDataChangedLater(b, a);
-    const wasMasterLater = isRunningMaster(a) || (a.masterUntil ?? 0) > (b.masterUntil ?? 0);
+    if (b.dataCopy.kind === 'stale' && a.dataCopy.kind !== 'stale') return !wasDataChangedLater(b, a);
+    const wasMasterLater = isRunningMaster(a) || (a.exitedAsMasterAt ?? 0) > (b.exitedAsMasterAt ?? 0);
     // Commands say more than file times: `redis-check-aof --fix` leaves a shorter file with a later time.
     if (wasMasterLater)
       return (
@@ -94,7 +94,7 @@ export class DataCopyComparer {
         (isChangeTimeFromWrite(a) || this.hasAllKeysOf(a, b)) &&
         !this.#continuesPastMasterAof(b, a)
       );
-    if (b.masterUntil === undefined || b.copy.kind === 'stale')
+    if (b.exitedAsMasterAt === undefined || b.dataCopy.kind === 'stale')
       return wasDataChangedLater(a, b) && isChangeTimeFromWrite(a);
     // `b` was the last master, so its file normally wins.
     return this.#continuesPastMasterAof(a, b);
@@ -103,7 +103,7 @@ export class DataCopyComparer {
   /** A hint: whether a replica's data goes on where the append-only file of its killed master ends. */
   #continuesPastMasterAof(replica: ShardMember, master: ShardMember): boolean {
     if (!wasLinkedAtKill(replica, master)) return false;
-    if (!replica.copy.hints?.isAppendOnly) return this.hasAllKeysOf(replica, master);
+    if (!replica.dataCopy.recencyHints?.isAppendOnly) return this.hasAllKeysOf(replica, master);
     return (
       this.#lookUpComparison('commands', replica, master) === true &&
       !this.#lookUpComparison('commands', master, replica)
@@ -121,24 +121,30 @@ export class DataCopyComparer {
     b: ShardMember,
   ): DataComparisonResult {
     if (a.state === 'silent' || b.state === 'silent') return false;
-    if ([a, b].some(({ copy }) => copy.content === 'data') && ![a, b].every(mayHaveData)) return false;
-    const question = { about: aspect, node: a.id, of: b.id };
-    const answer = this.shard.answers.get(shardQuestionKey(question));
-    if (answer === undefined) this.question ??= question;
-    return answer ?? false;
+    if ([a, b].some(({ dataCopy: copy }) => copy.content === 'data') && ![a, b].every(mayHaveData))
+      return false;
+    const question = { aspect, node: a.id, otherNode: b.id };
+    const comparisonResult = this.shard.comparisonResults.get(shardFactRequestKey(question));
+    if (comparisonResult === undefined) this.pendingFactRequest ??= question;
+    return comparisonResult ?? false;
   }
 }
 
 /** A replica that was connected when its master was killed may have writes that never reached the master's file. */
-function wasLinkedAtKill(replica: ShardMember, { masterUntil, copy }: ShardMember): boolean {
+function wasLinkedAtKill(
+  replica: ShardMember,
+  { exitedAsMasterAt: masterUntil, dataCopy: copy }: ShardMember,
+): boolean {
   if (masterUntil === undefined || copy.kind === 'whole' || copy.kind === 'stale') return false;
   return (
-    replica.copy.kind !== 'stale' &&
-    (replica.copy.hints?.linkedUntil ?? 0) > masterUntil - SAME_MOMENT_TOLERANCE_MS
+    replica.dataCopy.kind !== 'stale' &&
+    (replica.dataCopy.recencyHints?.lastMasterContactAt ?? 0) > masterUntil - SAME_MOMENT_TOLERANCE_MS
   );
 }
 
-const isChangeTimeFromWrite = ({ copy }: ShardMember): boolean => copy.hints?.isTimeOfWrite === true;
+const isChangeTimeFromWrite = ({ dataCopy: copy }: ShardMember): boolean =>
+  copy.recencyHints?.isTimeOfWrite === true;
 
 export const wasDataChangedLater = (a: ShardMember, b: ShardMember): boolean =>
-  (a.copy.hints?.changedAt ?? 0) > (b.copy.hints?.changedAt ?? Number.POSITIVE_INFINITY);
+  (a.dataCopy.recencyHints?.changedAt ?? 0) >
+  (b.dataCopy.recencyHints?.changedAt ?? Number.POSITIVE_INFINITY);

@@ -5,8 +5,8 @@ import type { ServerStartup } from '../../core/docker/servers/read-startup';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
 import type { DataFilePart } from '../../core/model/copies/stop-record';
 import { isEmptyRdb } from '../../core/model/rdb/snapshot-fields';
-import { readSnapshotHeader } from '../data-files/decode-snapshot';
-import { settleAll } from '../nodes/wait';
+import { readRdbHeader } from '../data-files/decode-snapshot';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { readRdbStreamPosition } from './file-contents';
 
 /** @returns undefined if there are none @throws Failure */
@@ -31,15 +31,15 @@ export async function findRdbFile(
 ): Promise<DataFiles | undefined> {
   const stat = await statContainerFile(engine, containerId, path);
   if (!stat) return undefined;
-  const { bytes } = (await readSnapshotHeader(engine, containerId, path)) ?? {};
+  const { bytes } = (await readRdbHeader(engine, containerId, path)) ?? {};
   const position = bytes && readRdbStreamPosition(bytes);
   const content = bytes && isEmptyRdb(bytes) ? (position ? 'empty' : 'blank') : 'unknown';
   return {
     kind: 'rdb',
     path,
-    parts: [],
+    aofParts: [],
     content,
-    changedAt: stat.changedAt,
+    changedAt: stat.modifiedAt,
     bytes: stat.bytes,
     position,
     hasUnknownCompression: !bytes,
@@ -59,10 +59,10 @@ async function findAppendOnlyParts(
   );
   // Before Redis 7, it is a single file.
   const singleFilePath = posix.join(folder, '..', posix.basename(appendOnlyManifest, '.manifest'));
-  const parts = await settleAll(
+  const parts = await awaitAllThenThrow(
     (manifestPaths.length > 0 ? manifestPaths : [singleFilePath]).map(async (path) => {
       const stat = await statContainerFile(engine, containerId, path);
-      return stat && { path, bytes: stat.bytes, changedAt: stat.changedAt };
+      return stat && { path, bytes: stat.bytes, changedAt: stat.modifiedAt };
     }),
   );
   return parts.every((part) => part !== undefined) ? parts : [];
@@ -80,7 +80,7 @@ async function findAppendOnlyFile(
   const folder = posix.dirname(startup.appendOnlyManifest);
   const path = posix.dirname(lastPart.path) === folder ? folder : lastPart.path;
   const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
-  const files = { kind: 'aof', path, parts, changedAt: lastPart.changedAt, bytes } as const;
+  const files = { kind: 'aof', path, aofParts: parts, changedAt: lastPart.changedAt, bytes } as const;
   const mayHaveData =
     lastPart.bytes > 0 ||
     parts.length > 2 ||

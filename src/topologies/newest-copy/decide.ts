@@ -19,5 +19,5 @@ export function decideShardAction(shard: ShardState, action: ShardAction): Shard
       : action.kind === 'start'
         ? planShardStart(shard, action, comparer)
         : planShardRestart(shard, action, comparer);
-  return comparer.question ? { question: comparer.question } : plan;
+  return comparer.pendingFactRequest ? { factRequest: comparer.pendingFactRequest } : plan;
 }

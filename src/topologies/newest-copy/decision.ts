@@ -1,14 +1,14 @@
 /** The actions that are requested of a shard, and the plans that result. Nodes are given by id. */
 
 import { type Text, text } from '../../core/model/text';
-import type { ShardQuestion } from './shard';
+import type { ShardFactRequest } from './shard';
 
 export interface ShardStopAction {
   readonly kind: 'stop';
   readonly nodes: readonly string[];
   readonly acceptsLoss: boolean;
   /** The nodes are started again at once. */
-  readonly comesBack?: boolean;
+  readonly isPartOfRestart?: boolean;
   /** Leaves out the holds for a master that saves its data, which are decided once its writes are paused. */
   readonly isPreview?: boolean;
 }
@@ -19,16 +19,16 @@ export interface ShardStartAction {
   readonly nodes: readonly string[];
   readonly acceptsLoss: boolean;
   /** The second half of a restart, which is never refused. */
-  readonly comesBack?: boolean;
+  readonly isPartOfRestart?: boolean;
   /** Sentinels or other masters start too. */
   readonly startsVoters?: boolean;
   /** In manual mode or a drill, users are meant to watch the sentinels demote a master that has crashed. */
-  readonly isUnassisted?: boolean;
+  readonly leavesDemotionToSentinels?: boolean;
   /**
    * Set if the start ends a partition, with the nodes whose present data is in a backup already. Each side may have writes of
    * its own, so a copy that has to give way is backed up, and no start is refused for it.
    */
-  readonly afterPartition?: { readonly backedUp: readonly string[] } | undefined;
+  readonly afterPartition?: { readonly backedUpNodeIds: readonly string[] } | undefined;
 }
 
 /** Nodes are restarted one after another. */
@@ -82,7 +82,7 @@ export interface ShardActionPlan {
   readonly losses: readonly ShardDataLoss[];
 }
 
-export type ShardDecision = ShardActionPlan | { readonly question: ShardQuestion };
+export type ShardDecision = ShardActionPlan | { readonly factRequest: ShardFactRequest };
 
 export const shardStepsOfKind = <K extends ShardStep['kind']>(
   steps: readonly ShardStep[],

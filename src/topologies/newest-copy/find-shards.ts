@@ -13,19 +13,19 @@ import {
   requireContainer,
 } from '../../core/model/topology';
 import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/monitor-interfaces';
-import { masterNamedBySentinels } from '../nodes/master-status';
+import { masterReportedBySentinels } from '../nodes/master-status';
 import { shardOfNode } from '../nodes/shard-roles';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 /** The data nodes of a shard that have containers. */
 export interface ShardNodes {
   readonly nodes: readonly NodeSnapshot[];
   /** The id of the master according to the sentinels or the cluster. */
-  readonly namedMasterId: string | undefined;
+  readonly reportedMasterId: string | undefined;
 }
 
 const dataNodesWithContainers = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended, container }) => intended !== 'sentinel' && container);
+  nodes.filter(({ intendedRole: intended, container }) => intended !== 'sentinel' && container);
 
 /** Ids of all servers in the containers of these nodes. */
 export function nodeIdsInSameContainers({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
@@ -40,15 +40,15 @@ export function shardsContainingNodes(topology: TopologySnapshot, nodeIds: reado
   const allNodes = dataNodesWithContainers(topology);
   const selectedNodes = allNodes.filter(({ id }) => nodeIds.includes(id));
   if (topology.shape !== 'cluster') {
-    const namedMasterId = (masterChosenBySentinels(topology) ?? masterNamedBySentinels(topology))?.id;
-    return selectedNodes.length > 0 ? [{ nodes: allNodes, namedMasterId }] : [];
+    const namedMasterId = (masterChosenBySentinels(topology) ?? masterReportedBySentinels(topology))?.id;
+    return selectedNodes.length > 0 ? [{ nodes: allNodes, reportedMasterId: namedMasterId }] : [];
   }
   const shards = new Map(
     selectedNodes.flatMap(({ id }) => shardOfNode(topology, id) ?? []).map((shard) => [shard.key, shard]),
   );
   return [...shards.values()].map(({ master, replicas }) => ({
     nodes: allNodes.filter((node) => node === master || replicas.includes(node)),
-    namedMasterId: (master ?? replicas.flatMap((node) => masterOf(node, topology) ?? [])[0])?.id,
+    reportedMasterId: (master ?? replicas.flatMap((node) => masterOf(node, topology) ?? [])[0])?.id,
   }));
 }
 
@@ -61,9 +61,9 @@ export async function findShards(
   if (topology.shape === 'cluster') return findClusterShards(monitor, topology, nodes);
   const namedMaster =
     masterChosenBySentinels(topology) ??
-    masterNamedBySentinels(topology) ??
+    masterReportedBySentinels(topology) ??
     (await findMasterInSentinelFiles(monitor, topology));
-  return [{ nodes, namedMasterId: namedMaster?.id }];
+  return [{ nodes, reportedMasterId: namedMaster?.id }];
 }
 
 async function findMasterInSentinelFiles(
@@ -71,12 +71,15 @@ async function findMasterInSentinelFiles(
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot | undefined> {
   const engine = await monitor.connect();
-  const sentinels = topology.nodes.filter(({ intended, container }) => intended === 'sentinel' && container);
-  const startups = await settleAll(
+  const sentinels = topology.nodes.filter(
+    ({ intendedRole: intended, container }) => intended === 'sentinel' && container,
+  );
+  const startups = await awaitAllThenThrow(
     sentinels.map((node) => readServerStartup(engine, requireContainer(node).id)),
   );
   const namedMasters = startups.map(
-    ({ monitors }) => monitors.flatMap(({ ip, port }) => findNodeAt(topology, ip, port) ?? [])[0],
+    ({ monitoredMasters: monitors }) =>
+      monitors.flatMap(({ ip, port }) => findNodeAt(topology, ip, port) ?? [])[0],
   );
   return majorityChoice(namedMasters);
 }
@@ -87,7 +90,7 @@ async function findClusterShards(
   topology: TopologySnapshot,
   nodes: readonly NodeSnapshot[],
 ): Promise<ShardNodes[]> {
-  const views = await settleAll(
+  const views = await awaitAllThenThrow(
     nodes.map(async (node) => (await readClusterViewOrFile(monitor, topology, node))?.peers ?? []),
   );
   const peersWithSlots = views
@@ -109,7 +112,7 @@ async function findClusterShards(
     .filter((master) => master !== undefined)
     .map((master) => ({
       nodes: nodes.filter((_, i) => masterIds[i] === master),
-      namedMasterId: nodes.find((_, i) => selfEntries[i]?.id === master)?.id ?? master,
+      reportedMasterId: nodes.find((_, i) => selfEntries[i]?.id === master)?.id ?? master,
     }));
 }
 
@@ -119,11 +122,11 @@ export async function readClusterViewOrFile(
   topology: TopologySnapshot,
   node: NodeSnapshot,
 ): Promise<Pick<ClusterView, 'peers' | 'open'> | undefined> {
-  if (isRunningOrPaused(node) && node.answer.kind === 'data') return node.answer.cluster;
+  if (isRunningOrPaused(node) && node.pollResult.kind === 'data') return node.pollResult.cluster;
   if (otherNodesInContainer(node, topology.nodes).length > 0) return undefined;
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
-  const { clusterFile = '/data/nodes.conf' } = await readServerStartup(engine, id);
+  const { clusterConfigFile: clusterFile = '/data/nodes.conf' } = await readServerStartup(engine, id);
   const file = (await readContainerFile(engine, id, clusterFile))?.toString() ?? '';
   return parseClusterNodes(file.replace(/^vars .*/m, ''));
 }

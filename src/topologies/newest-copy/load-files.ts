@@ -13,9 +13,9 @@ import { randomPassword } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { isServerProgram } from '../../core/startup/images';
+import { isServerExecutable } from '../../core/startup/images';
 import { AOF_REPLAY_CONFIG } from '../data-files/aof-replay';
-import { snapshotLoadFailure } from '../nodes/load-failure';
+import { rdbLoadFailure } from '../nodes/load-failure';
 import { startTemporaryServer, type TemporaryServer } from '../servers/temporary-server';
 
 const LOAD_FOLDER = '/loaded';
@@ -38,7 +38,7 @@ export async function startTemporaryServerWithNodeData(
   const appendOnlyLines = [
     ...AOF_REPLAY_CONFIG,
     `appendfilename ${quoteConfigArg(posix.basename(appendOnlyManifest, '.manifest'))}`,
-    ...(files.path === files.parts[0]?.path ? [] : [`appenddirname ${fileName}`]),
+    ...(files.path === files.aofParts[0]?.path ? [] : [`appenddirname ${fileName}`]),
   ];
   const configLines = [
     `requirepass ${password}`,
@@ -72,12 +72,12 @@ export async function startTemporaryServerWithNodeData(
   const options = {
     name: node.name,
     image: container.Image,
-    setup: addModulesScript(await readStartScripts(engine, container, signal), '/loaded.conf'),
+    setupScript: addModulesScript(await readStartScripts(engine, container, signal), '/loaded.conf'),
     command: '"$(command -v valkey-server || command -v redis-server)" /loaded.conf',
     waitMessage: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
-    fill: copyFilesIn,
-    login: async () => ({ password }),
-    failure: (output: string) => snapshotLoadFailure(node.name, container.Config.Image, output),
+    copyFilesInto: copyFilesIn,
+    readLogin: async () => ({ password }),
+    startFailureFrom: (output: string) => rdbLoadFailure(node.name, container.Config.Image, output),
   };
   return startTemporaryServer(engine, options, signal);
 }
@@ -92,7 +92,7 @@ async function readStartScripts(
   signal: AbortSignal,
 ): Promise<string> {
   // A module that the node lacks could leave data in a backup that the node cannot load.
-  if (isServerProgram(posix.basename(container.Path))) return '';
+  if (isServerExecutable(posix.basename(container.Path))) return '';
   const { entrypoint, cmd } = await inspectImage(engine, container.Image, signal);
   const args = [container.Path, ...container.Args, ...entrypoint, ...cmd];
   return (await readContainerScripts(engine, container, args, signal)).join('\n');

@@ -7,14 +7,14 @@ import {
   rootMasterOf,
   type ShardMember,
   type ShardState,
-  shapeElectsReplicas,
+  shapeHasAutomaticFailover,
 } from './shard';
 
 export const planShardStart = (
   shard: ShardState,
   action: ShardStartAction,
   comparer: DataCopyComparer,
-): ShardActionPlan => new StartPlanner(shard, action, comparer).plan();
+): ShardActionPlan => new ShardStartPlanner(shard, action, comparer).plan();
 
 interface PlannedRoles {
   readonly master: ShardMember;
@@ -22,10 +22,10 @@ interface PlannedRoles {
   readonly defaultMaster: ShardMember;
   /** The others that would start as masters, and those of them that become replicas. */
   readonly otherMasters: readonly ShardMember[];
-  readonly demoted: readonly ShardMember[];
+  readonly mastersToDemote: readonly ShardMember[];
 }
 
-class StartPlanner {
+class ShardStartPlanner {
   readonly #steps: ShardStep[] = [];
   readonly #losses: ShardDataLoss[] = [];
   readonly #running: readonly ShardMember[];
@@ -47,7 +47,9 @@ class StartPlanner {
     this.#starting = stopped.filter(({ id }) => action.nodes.includes(id));
     this.#runningOrStarting = [...this.#running, ...this.#starting];
     this.#unresponsive = shard.members.filter(({ state }) => state === 'silent');
-    this.#stayingStopped = stopped.filter((member) => !this.#isStarting(member) && !member.isGivenUp);
+    this.#stayingStopped = stopped.filter(
+      (member) => !this.#isStarting(member) && !member.isDataLossAccepted,
+    );
   }
 
   plan(): ShardActionPlan {
@@ -63,14 +65,19 @@ class StartPlanner {
 
   /** Hand-made servers can be listed together although neither has ever been a replica. */
   #areRelated(a: ShardMember, b: ShardMember): boolean {
-    const hasReplicated = ({ follows, copy }: ShardMember): boolean =>
-      follows !== undefined || copy.hints?.hasReplicated === true || copy.hasFormerStream === true;
-    return this.shard.savesRoles || this.shard.named !== undefined || hasReplicated(a) || hasReplicated(b);
+    const hasReplicated = ({ masterId: follows, dataCopy: copy }: ShardMember): boolean =>
+      follows !== undefined || copy.recencyHints?.hasReplicated === true || copy.hasFormerStream === true;
+    return (
+      this.shard.savesRoles ||
+      this.shard.reportedMasterId !== undefined ||
+      hasReplicated(a) ||
+      hasReplicated(b)
+    );
   }
 
   /** The node that is master after the start, unless its data speaks against it. */
   #findDefaultMaster(): ShardMember | undefined {
-    const { named, members, savesRoles } = this.shard;
+    const { reportedMasterId: named, members, savesRoles } = this.shard;
     if (named !== undefined) {
       const master = this.#runningOrStarting.find(({ id }) => id === named);
       const chainMaster =
@@ -79,39 +86,42 @@ class StartPlanner {
     }
     const runningMaster = this.#running.find(isRunningMaster);
     if (runningMaster) return runningMaster;
-    const byRecency = members.toSorted((a, b) => (b.masterUntil ?? 0) - (a.masterUntil ?? 0));
+    const byRecency = members.toSorted((a, b) => (b.exitedAsMasterAt ?? 0) - (a.exitedAsMasterAt ?? 0));
     const [lastMaster] = byRecency;
     const isLastMasterKnown =
-      !savesRoles && this.#unresponsive.length === 0 && lastMaster?.masterUntil !== undefined;
-    if (isLastMasterKnown && this.#isStarting(lastMaster) && !lastMaster.isGivenUp) return lastMaster;
-    return byRecency.find((member) => this.#isStarting(member) && member.follows === undefined);
+      !savesRoles && this.#unresponsive.length === 0 && lastMaster?.exitedAsMasterAt !== undefined;
+    if (isLastMasterKnown && this.#isStarting(lastMaster) && !lastMaster.isDataLossAccepted)
+      return lastMaster;
+    return byRecency.find((member) => this.#isStarting(member) && member.masterId === undefined);
   }
 
   /** A master runs already, or starts now. */
   #planWithMaster(defaultMaster: ShardMember): void {
     const master = isRunningMaster(defaultMaster) ? defaultMaster : this.#findNewestCopy(defaultMaster);
     if (!isRunningMaster(defaultMaster)) this.#planLossesOfAbsentNodes(master, defaultMaster);
-    const otherMasters = this.#starting.filter((member) => member !== master && member.follows === undefined);
+    const otherMasters = this.#starting.filter(
+      (member) => member !== master && member.masterId === undefined,
+    );
     const mastersToDemote = otherMasters.filter(
       (member) => member === defaultMaster || this.#shouldFollow(member, master),
     );
-    const roles = { master, defaultMaster, otherMasters, demoted: mastersToDemote };
+    const roles = { master, defaultMaster, otherMasters, mastersToDemote };
     // Say a master restarts with all its data. planShardRestart has compared its replicas with it before the stop,
     // while clients could still write, so that is not repeated.
     const restartsWithAllData =
-      this.action.comesBack && master === defaultMaster && master.copy.kind === 'whole';
+      this.action.isPartOfRestart && master === defaultMaster && master.dataCopy.kind === 'whole';
     if (!(restartsWithAllData && this.#isStarting(master))) this.#protectFollowers(roles);
     this.#planMaster(roles);
     this.#planReplicas(roles);
   }
 
   /** Say a replica starts beside its master. It copies that master, and so do its own replicas. */
-  #protectFollowers({ master, defaultMaster, demoted }: PlannedRoles): void {
+  #protectFollowers({ master, defaultMaster, mastersToDemote: demoted }: PlannedRoles): void {
     for (const member of this.#runningOrStarting.filter((other) => other !== master)) {
       const chain = replicationChainOf(member, this.#runningOrStarting);
       const chainMaster = rootMasterOf(member, this.#runningOrStarting);
       const isRedirected =
-        shapeElectsReplicas(this.shard) || (master !== defaultMaster && member.state === 'running');
+        shapeHasAutomaticFailover(this.shard) || (master !== defaultMaster && member.state === 'running');
       const joinsMaster = isRedirected || chain.some((link) => link === master || demoted.includes(link));
       const source = joinsMaster ? master : chainMaster;
       const isAffected =
@@ -123,34 +133,34 @@ class StartPlanner {
   }
 
   /** Say the master was killed with an old snapshot. Its best replica starts first, and is promoted before any other is elected. */
-  #planMaster({ master, defaultMaster, demoted }: PlannedRoles): void {
+  #planMaster({ master, defaultMaster, mastersToDemote: demoted }: PlannedRoles): void {
     const { shard, comparer } = this;
-    if (master !== defaultMaster && shapeElectsReplicas(shard) && this.#isStarting(master))
+    if (master !== defaultMaster && shapeHasAutomaticFailover(shard) && this.#isStarting(master))
       for (const { id } of this.#running.filter(
         (member) => !isRunningMaster(member) && comparer.isPreferredOver(master, member),
       ))
         this.#steps.push({ kind: 'hold', node: id });
     const changesRoles =
       master !== defaultMaster ||
-      master.follows !== undefined ||
+      master.masterId !== undefined ||
       demoted.length > 0 ||
       this.#findReplicasOfOldMaster(master).length > 0;
-    const mayBeReplacedDuringStart = shard.isWatched && this.#starting.length > 1;
+    const mayBeReplacedDuringStart = shard.hasRunningVoters && this.#starting.length > 1;
     if (this.#isStarting(master) && (changesRoles || mayBeReplacedDuringStart))
       this.#steps.push({ kind: 'startFirst', node: master.id });
     if (master !== defaultMaster)
       this.#steps.push({ kind: 'promote', node: master.id, other: defaultMaster.id });
-    else if (master.follows !== undefined) this.#steps.push({ kind: 'keepMaster', node: master.id });
+    else if (master.masterId !== undefined) this.#steps.push({ kind: 'keepMaster', node: master.id });
   }
 
   /** Say a node was stopped during a failover. It would start as a second master, or as a replica of the old one. */
-  #planReplicas({ master, defaultMaster, otherMasters, demoted }: PlannedRoles): void {
+  #planReplicas({ master, defaultMaster, otherMasters, mastersToDemote: demoted }: PlannedRoles): void {
     const { shard } = this;
     for (const member of otherMasters) {
       // Cluster nodes learn their roles from each other.
       if (demoted.includes(member) && shard.shape !== 'cluster')
         this.#steps.push({ kind: 'follow', node: member.id, other: master.id });
-      else if (!shapeElectsReplicas(shard))
+      else if (!shapeHasAutomaticFailover(shard))
         this.#steps.push({ kind: 'secondMaster', node: member.id, other: master.id });
     }
     for (const { id } of master === defaultMaster ? this.#findReplicasOfOldMaster(master) : [])
@@ -158,7 +168,7 @@ class StartPlanner {
     // Say replica B is promoted because its master A has lost data.
     // Without sentinels, clients keep writing to A, so B hands the role back once A has copied the data.
     const isUnmonitoredPair =
-      this.#runningOrStarting.length === 2 && !shapeElectsReplicas(shard) && !shard.savesRoles;
+      this.#runningOrStarting.length === 2 && !shapeHasAutomaticFailover(shard) && !shard.savesRoles;
     if (isUnmonitoredPair && demoted.includes(defaultMaster) && this.#isStarting(master))
       this.#steps.push({ kind: 'handOver', node: master.id, other: defaultMaster.id });
   }
@@ -173,7 +183,7 @@ class StartPlanner {
           member.followsOldMaster === true &&
           rootMasterOf(member, this.#runningOrStarting) === master;
     return this.#starting.filter(
-      (member) => member !== master && (member.follows ?? master.id) !== master.id && missedFailover(member),
+      (member) => member !== master && (member.masterId ?? master.id) !== master.id && missedFailover(member),
     );
   }
 
@@ -183,7 +193,7 @@ class StartPlanner {
     // Two passes. Say A never had keys, B ran FLUSHALL, and C is from before that flush.
     // B does not beat A, as both are empty. C beats A, and only the second pass finds that B beats C.
     for (const member of [...this.#runningOrStarting, ...this.#runningOrStarting]) {
-      const isCandidate = !member.isGivenUp && this.#areRelated(member, defaultMaster);
+      const isCandidate = !member.isDataLossAccepted && this.#areRelated(member, defaultMaster);
       const isSafeFromOverwrite =
         member.state === 'running' || (rootMasterOf(member, this.#running) ?? member) === member;
       if (isCandidate && isSafeFromOverwrite && this.comparer.isPreferredOver(member, newestMember))
@@ -194,12 +204,12 @@ class StartPlanner {
 
   /** Once a master accepts writes, the data of absent nodes can no longer take the place of its own. */
   #planLossesOfAbsentNodes(master: ShardMember, defaultMaster: ShardMember): void {
-    const { acceptsLoss, comesBack } = this.action;
+    const { acceptsLoss, isPartOfRestart: comesBack } = this.action;
     const [unresponsiveMember] = this.#unresponsive;
     if (
       unresponsiveMember &&
-      master.copy.kind === 'stale' &&
-      this.#running.every(({ copy }) => copy.content === 'blank')
+      master.dataCopy.kind === 'stale' &&
+      this.#running.every(({ dataCopy: copy }) => copy.content === 'blank')
     )
       this.#losses.push({ kind: 'unasked', node: unresponsiveMember.id, other: defaultMaster.id });
     if (comesBack) return;
@@ -219,22 +229,24 @@ class StartPlanner {
 
   /** For a node that would start as a second master. Writes that it accepts until somebody demotes it are lost. */
   #shouldFollow(member: ShardMember, master: ShardMember): boolean {
-    const isOutdated = member.copy.kind === 'stale' || member.exit === 'unknown' || !isRunningMaster(master);
-    if (shapeElectsReplicas(this.shard))
-      return !this.action.isUnassisted || isOutdated || member.exit === 'clean';
+    const isOutdated =
+      member.dataCopy.kind === 'stale' || member.exitKind === 'unknown' || !isRunningMaster(master);
+    if (shapeHasAutomaticFailover(this.shard))
+      return !this.action.leavesDemotionToSentinels || isOutdated || member.exitKind === 'clean';
     // The user has promoted another node in its place.
-    if (member.isGivenUp && isRunningMaster(master)) return true;
+    if (member.isDataLossAccepted && isRunningMaster(master)) return true;
     // Say a server has no config file, and the user's command line starts it as a master beside the running one.
     // If no replica follows it, it overwrites nobody's data, so it stays a master.
     const mayStayMaster =
       !member.hasConfigFile &&
-      (member.masterUntil !== undefined || !member.copy.hints?.hasReplicated) &&
+      (member.exitedAsMasterAt !== undefined || !member.dataCopy.recencyHints?.hasReplicated) &&
       isRunningMaster(master) &&
-      this.#runningOrStarting.every(({ follows }) => follows !== member.id);
+      this.#runningOrStarting.every(({ masterId: follows }) => follows !== member.id);
     if (mayStayMaster) return false;
     // Say A stopped as a master with its data intact, and B is master now. Without sentinels, nothing would demote A.
     // Demoting it replaces its data with B's, so we leave that decision to the user.
-    if (!(isOutdated || member.masterUntil === undefined) || !this.#areRelated(member, master)) return false;
+    if (!(isOutdated || member.exitedAsMasterAt === undefined) || !this.#areRelated(member, master))
+      return false;
     const { comparer } = this;
     return (
       comparer.hasAllWritesOf(master, member) ||
@@ -245,7 +257,7 @@ class StartPlanner {
   /** A node is going to copy the data of `source`. */
   #protectFromOverwrite(member: ShardMember, source: ShardMember, master = source): void {
     const { comparer, action } = this;
-    if (action.acceptsLoss || member.isGivenUp) return;
+    if (action.acceptsLoss || member.isDataLossAccepted) return;
     const successor = comparer.hasWritesUpToKill(source, member)
       ? source
       : [source, master].find((other) => comparer.hasAllWritesOf(other, member));
@@ -256,9 +268,11 @@ class StartPlanner {
     // Say master A crashed with writes that B lacks, and B was elected.
     // Clients write to B by now, so A's data is backed up, and its start is not refused.
     const hasFailedOver =
-      member.exit === 'crash' && member.masterUntil !== undefined && source.id === this.shard.named;
+      member.exitKind === 'crash' &&
+      member.exitedAsMasterAt !== undefined &&
+      source.id === this.shard.reportedMasterId;
     if (
-      !action.comesBack &&
+      !action.isPartOfRestart &&
       !action.afterPartition &&
       !hasFailedOver &&
       comparer.isPreferredOver(member, source)
@@ -276,7 +290,7 @@ class StartPlanner {
     )
       return;
     this.#backedUp.push(member);
-    if (!this.action.afterPartition?.backedUp.includes(member.id))
+    if (!this.action.afterPartition?.backedUpNodeIds.includes(member.id))
       this.#steps.push({ kind: 'backUp', node: member.id, other: source.id });
   }
 
@@ -287,15 +301,15 @@ class StartPlanner {
   #mustWaitFor(replica: ShardMember, other: ShardMember): boolean {
     const { comparer, shard } = this;
     if (comparer.hasWritesUpToKill(replica, other)) return false;
-    const isLastMaster = other.id === shard.named && other.masterUntil !== undefined;
-    if (!isLastMaster || other.copy.kind === 'stale') return comparer.isPreferredOver(other, replica);
+    const isLastMaster = other.id === shard.reportedMasterId && other.exitedAsMasterAt !== undefined;
+    if (!isLastMaster || other.dataCopy.kind === 'stale') return comparer.isPreferredOver(other, replica);
     return !comparer.hasAllWritesOf(replica, other) && !comparer.isPreferredOver(replica, other);
   }
 
   /** The master stays down, so sentinels or a cluster will elect any replica that is not held back. */
   #planWithoutMaster(): void {
     const { shard, action, comparer } = this;
-    const { named } = shard;
+    const { reportedMasterId: named } = shard;
     for (const member of this.#runningOrStarting) {
       const source = rootMasterOf(member, this.#runningOrStarting);
       if (
@@ -305,34 +319,36 @@ class StartPlanner {
       )
         this.#protectFromOverwrite(member, source);
     }
-    if (!shapeElectsReplicas(shard)) return;
+    if (!shapeHasAutomaticFailover(shard)) return;
 
     const isDemoted = (member: ShardMember): boolean =>
       this.#isStarting(member) &&
-      member.follows === undefined &&
+      member.masterId === undefined &&
       named !== undefined &&
-      (shard.isWatched || (shard.shape === 'sentinel' && shard.savesRoles));
+      (shard.hasRunningVoters || (shard.shape === 'sentinel' && shard.savesRoles));
     const resumingMembers = this.#unresponsive.filter(({ id }) => action.nodes.includes(id));
     const isReturning = (member: ShardMember): boolean =>
       this.#isStarting(member) || resumingMembers.includes(member);
     const willReplicateTogether = (a: ShardMember, b: ShardMember): boolean =>
       a !== b && (action.startsVoters === true || isReturning(a) || isReturning(b));
     const replicas = [
-      ...this.#runningOrStarting.filter((member) => member.follows !== undefined || isDemoted(member)),
+      ...this.#runningOrStarting.filter((member) => member.masterId !== undefined || isDemoted(member)),
       ...resumingMembers,
     ];
     const possibleNewerCopies = action.acceptsLoss
       ? this.#runningOrStarting
       : [...this.#runningOrStarting, ...this.#stayingStopped];
     const lacksData = (member: ShardMember): boolean =>
-      (member.isUnfit === true && !action.acceptsLoss) ||
+      (member.cannotReplaceMaster === true && !action.acceptsLoss) ||
       possibleNewerCopies.some(
         (other) =>
-          willReplicateTogether(member, other) && !other.isGivenUp && this.#mustWaitFor(member, other),
+          willReplicateTogether(member, other) &&
+          !other.isDataLossAccepted &&
+          this.#mustWaitFor(member, other),
       );
-    const heldReplicas = replicas.filter(lacksData);
+    const blockedReplicas = replicas.filter(lacksData);
     const candidates = replicas.filter(
-      (member) => !heldReplicas.includes(member) && member.state !== 'silent',
+      (member) => !blockedReplicas.includes(member) && member.state !== 'silent',
     );
     if (action.acceptsLoss) {
       for (const member of this.#stayingStopped.filter((other) =>
@@ -340,7 +356,9 @@ class StartPlanner {
       ))
         this.#steps.push({ kind: 'giveUp', node: member.id });
     } else {
-      for (const member of this.#runningOrStarting.filter(({ isGivenUp }) => !isGivenUp)) {
+      for (const member of this.#runningOrStarting.filter(
+        ({ isDataLossAccepted: isGivenUp }) => !isGivenUp,
+      )) {
         const isSafeSuccessor = (other: ShardMember): boolean =>
           (comparer.hasWritesUpToKill(other, member) || comparer.hasAllWritesOf(other, member)) &&
           !comparer.needsBackupDespiteProof(other, member);
@@ -357,7 +375,7 @@ class StartPlanner {
         for (const overwriter of overwritingCandidates) this.#planBackup(member, overwriter);
       }
     }
-    for (const { id } of heldReplicas) this.#steps.push({ kind: 'hold', node: id });
+    for (const { id } of blockedReplicas) this.#steps.push({ kind: 'hold', node: id });
     if (named !== undefined)
       for (const { id } of this.#runningOrStarting.filter(isDemoted))
         this.#steps.push({ kind: 'follow', node: id, other: named });

@@ -13,15 +13,15 @@ import {
   rootMasterOf,
   type ShardMember,
   type ShardState,
-  shapeElectsReplicas,
+  shapeHasAutomaticFailover,
 } from './shard';
 
 /** The nodes of a shard, by what a stop does to them. */
 interface StopContext {
   readonly shard: ShardState;
   readonly action: ShardStopAction;
-  readonly order: DataCopyComparer;
-  readonly stopping: readonly ShardMember[];
+  readonly comparer: DataCopyComparer;
+  readonly stoppingMembers: readonly ShardMember[];
   /** The members whose data is still there afterwards, in memory or on disk. */
   readonly membersKeepingData: readonly ShardMember[];
   /** The running replicas, including those that stop. */
@@ -36,7 +36,7 @@ export function planShardStop(
   const stopping = shard.members.filter(({ id, state }) => action.nodes.includes(id) && state !== 'stopped');
   const membersLosingData = stopping.filter(({ afterStop }) => !afterStop?.keepsData);
   const membersKeepingData = shard.members.filter(
-    (member) => !membersLosingData.includes(member) && !member.isGivenUp,
+    (member) => !membersLosingData.includes(member) && !member.isDataLossAccepted,
   );
   const stayingUp = shard.members.filter(
     (member) => member.state === 'running' && !stopping.includes(member),
@@ -50,7 +50,14 @@ export function planShardStop(
   return {
     steps: [
       ...steps,
-      ...planElectionGuard({ shard, action, order: comparer, stopping, membersKeepingData, replicas }),
+      ...planElectionGuard({
+        shard,
+        action,
+        comparer,
+        stoppingMembers: stopping,
+        membersKeepingData,
+        replicas,
+      }),
     ],
     losses,
   };
@@ -87,7 +94,7 @@ function planMemoryLoss(
     }
     // Say the node has no keys, but a module that we do not know. Whether that module keeps any data is no reason to
     // refuse the stop.
-    const mayHaveModuleData = member.copy.content === 'unknown' && member.copy.kind === 'whole';
+    const mayHaveModuleData = member.dataCopy.content === 'unknown' && member.dataCopy.kind === 'whole';
     const possiblyNewerCopy = mayHaveModuleData
       ? member
       : copies.find((other) => !hasMoreData(member, other, comparer));
@@ -102,17 +109,19 @@ function hasMoreData(member: ShardMember, other: ShardMember, comparer: DataCopy
   if (comparer.hasAllWritesByHistory(member, other)) return true;
   if (comparer.hasAllKeysOf(other, member) || wasDataChangedLater(other, member)) return false;
   // A master that has copied nobody can only have changed by writes of its own.
-  const hasReplicated = member.copy.hints?.hasReplicated || member.copy.hasFormerStream;
+  const hasReplicated = member.dataCopy.recencyHints?.hasReplicated || member.dataCopy.hasFormerStream;
   const hasDirectWrites =
-    isRunningMaster(member) && !hasReplicated && member.copy.hints?.changedAt === Number.POSITIVE_INFINITY;
+    isRunningMaster(member) &&
+    !hasReplicated &&
+    member.dataCopy.recencyHints?.changedAt === Number.POSITIVE_INFINITY;
   return hasDirectWrites || comparer.hasAllKeysOf(member, other);
 }
 
 function planElectionGuard(context: StopContext): ShardStep[] {
-  const { shard, action, stopping, membersKeepingData } = context;
+  const { shard, action, stoppingMembers: stopping, membersKeepingData } = context;
   const runningMasters = shard.members.filter(isRunningMaster);
   const master =
-    runningMasters.find(({ id }) => id === shard.named) ??
+    runningMasters.find(({ id }) => id === shard.reportedMasterId) ??
     runningMasters.find((member) => stopping.includes(member));
   if (!master) return planWithMasterDown(context);
   if (!stopping.includes(master) || (action.isPreview && membersKeepingData.includes(master))) return [];
@@ -121,53 +130,54 @@ function planElectionGuard(context: StopContext): ShardStep[] {
 
 /** Say the master was killed, and now its best replica stops. The other one must not be elected in its place. */
 function planWithMasterDown(context: StopContext): ShardStep[] {
-  const { shard, order: comparer, stopping, membersKeepingData, replicas } = context;
-  if (!shapeElectsReplicas(shard)) return [];
+  const { shard, comparer, stoppingMembers: stopping, membersKeepingData, replicas } = context;
+  if (!shapeHasAutomaticFailover(shard)) return [];
   const stoppingWithData = membersKeepingData.filter((member) => stopping.includes(member));
   const laggingReplicas = replicas.filter((member) =>
     stoppingWithData.some((other) => comparer.isPreferredOver(other, member)),
   );
-  return holdReplicasOrAcceptLoss(context, laggingReplicas, false);
+  return blockPromotionsOrAcceptLoss(context, laggingReplicas, false);
 }
 
 /** Say one replica has lost its link. Only the other, which is proven to have every write, may replace the master. */
 function planMasterStop(context: StopContext, master: ShardMember): ShardStep[] {
-  const { shard, action, order: comparer, stopping, membersKeepingData, replicas } = context;
+  const { shard, action, comparer, stoppingMembers: stopping, membersKeepingData, replicas } = context;
   const syncedReplicas = replicas.filter((member) => {
     // Comparing all keys takes long, and is of no use if this replica will not replace the master anyway.
-    const takesOver = shapeElectsReplicas(shard) && !action.comesBack && !stopping.includes(member);
+    const takesOver =
+      shapeHasAutomaticFailover(shard) && !action.isPartOfRestart && !stopping.includes(member);
     return takesOver || !membersKeepingData.includes(master)
       ? comparer.hasAllWritesOf(member, master)
       : comparer.hasAllWritesByHistory(member, master);
   });
   const trustSteps = stepsFor('trust', syncedReplicas);
-  if (!shapeElectsReplicas(shard)) return trustSteps;
+  if (!shapeHasAutomaticFailover(shard)) return trustSteps;
   const isMasterKept = [master, ...syncedReplicas].some((member) => membersKeepingData.includes(member));
   const lacksData = (member: ShardMember): boolean =>
     !syncedReplicas.includes(member) &&
     (isMasterKept || membersKeepingData.some((other) => comparer.isPreferredOver(other, member)));
-  const laggingReplicas = replicas.filter((member) => member.isUnfit || lacksData(member));
+  const laggingReplicas = replicas.filter((member) => member.cannotReplaceMaster || lacksData(member));
   const mayElectReturningReplica =
-    shard.isWatched &&
+    shard.hasRunningVoters &&
     syncedReplicas.length === 0 &&
     membersKeepingData.some(({ state }) => state !== 'running');
-  return [...holdReplicasOrAcceptLoss(context, laggingReplicas, mayElectReturningReplica), ...trustSteps];
+  return [...blockPromotionsOrAcceptLoss(context, laggingReplicas, mayElectReturningReplica), ...trustSteps];
 }
 
 /**
  * Say the only replica is behind, and the user stops the master with --accept-loss. That is a wish for the failover.
  * @param mayElectReturningReplica a replica that does not run may be elected when it returns
  */
-function holdReplicasOrAcceptLoss(
+function blockPromotionsOrAcceptLoss(
   context: StopContext,
   laggingReplicas: readonly ShardMember[],
   mayElectReturningReplica: boolean,
 ): ShardStep[] {
-  const { action, stopping, membersKeepingData, replicas } = context;
+  const { action, stoppingMembers: stopping, membersKeepingData, replicas } = context;
   const replicasStayingUp = replicas.filter((member) => !stopping.includes(member));
   const wantsFailover =
     action.acceptsLoss &&
-    !action.comesBack &&
+    !action.isPartOfRestart &&
     replicasStayingUp.every((member) => laggingReplicas.includes(member));
   if (!wantsFailover) return stepsFor('hold', laggingReplicas);
   const willMasterBeReplaced = mayElectReturningReplica || replicasStayingUp.length > 0;
@@ -185,20 +195,22 @@ export function planShardRestart(
 ): ShardActionPlan {
   const member = shard.members.find(({ id }) => id === node);
   if (!member?.afterStop) return { steps: [], losses: [] };
-  const { keepsData, follows } = member.afterStop;
-  const others = shard.members.filter((other) => other !== member && !other.isGivenUp);
+  const { keepsData, masterId: follows } = member.afterStop;
+  const others = shard.members.filter((other) => other !== member && !other.isDataLossAccepted);
   const running = others.filter(({ state }) => state === 'running');
   if (keepsData) {
     if (acceptsLoss) return { steps: [], losses: [] };
-    const source = follows === undefined ? undefined : rootMasterOf({ ...member, follows }, running);
+    const source =
+      follows === undefined ? undefined : rootMasterOf({ ...member, masterId: follows }, running);
     if (source && comparer.isPreferredOver(member, source))
       return { steps: [], losses: [{ kind: 'overwritten', node, other: source.id }] };
     // Its replicas may connect anew when it is back. Comparing them now keeps no client waiting.
     const followers = running.filter(
       (other) =>
-        shapeElectsReplicas(shard) || replicationChainOf(other, [member, ...running]).includes(member),
+        shapeHasAutomaticFailover(shard) || replicationChainOf(other, [member, ...running]).includes(member),
     );
-    const mayBecomeMaster = !running.some(isRunningMaster) && (follows === undefined || shard.named === node);
+    const mayBecomeMaster =
+      !running.some(isRunningMaster) && (follows === undefined || shard.reportedMasterId === node);
     const isMaster = isRunningMaster(member) || mayBecomeMaster;
     const followersNeedingBackup = isMaster
       ? followers.filter((other) => !other.isCatchingUp && !comparer.hasAllWritesOf(member, other))
@@ -212,8 +224,8 @@ export function planShardRestart(
   const canFailOver =
     isRunningMaster(member) &&
     mayHaveData(member) &&
-    (shard.named ?? node) === node &&
-    running.every((other) => other.isLinked && other.follows === node);
+    (shard.reportedMasterId ?? node) === node &&
+    running.every((other) => other.isLinkUp && other.masterId === node);
   const [successor] = canFailOver ? running : [];
   if (successor) return { steps: [{ kind: 'handOver', node, other: successor.id }], losses: [] };
   // A master would come back empty, and overwrite the stopped nodes when they return.

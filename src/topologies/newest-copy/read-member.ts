@@ -22,6 +22,7 @@ import {
   parseDataHistory,
 } from '../../core/model/copies/read-log';
 import { dataCopyFromInfo } from '../../core/model/copies/running-copy';
+import type { NodeShutdownRecord } from '../../core/model/copies/shutdown-record';
 import {
   type DataFilePart,
   isSameStop,
@@ -29,7 +30,6 @@ import {
   type StopRecord,
   stopFingerprintOf,
 } from '../../core/model/copies/stop-record';
-import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
 import { isFailure, warnOnError } from '../../core/model/failure';
 import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
 import {
@@ -42,7 +42,7 @@ import { hasSearchModule, INDEX_COUNT_FIELD } from '../../core/model/parse/non-k
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, masterOf, otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { hasLeftoverSyncSnapshot, MAX_SYNC_LOG_LINES } from '../data-files/discard-sync-snapshots';
+import { hasLeftoverSyncRdb, MAX_SYNC_LOG_LINES } from '../data-files/discard-sync-snapshots';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { readNodeInfo } from '../nodes/node-state';
 import { findNodeDataFiles, findRdbFile } from './data-files';
@@ -53,7 +53,7 @@ export interface NodeDataInspection {
   readonly files: DataFiles | undefined;
   /** The data files one by one, also if a synchronization has left them. Undefined if they could not be read. */
   readonly fileParts?: readonly DataFilePart[] | undefined;
-  readonly history: LoggedDataHistory | undefined;
+  readonly loggedHistory: LoggedDataHistory | undefined;
   /** Whether its configuration tells where its files would be. */
   readonly hasKnownDataLocation: boolean;
 }
@@ -81,7 +81,7 @@ export async function readFullInfo(
 ): Promise<InfoFields> {
   const info = await readNodeInfo(monitor, node, 'all');
   if (keyCountIn(info) > 0 || !hasSearchModule(info)) return info;
-  const [indexes] = await (await monitor.connectionTo(node.id)).batch([['FT._LIST']]);
+  const [indexes] = await (await monitor.connectionTo(node.id)).runAllSettled([['FT._LIST']]);
   // A server that does not tell may have some.
   return new Map([...info, [INDEX_COUNT_FIELD, String(Array.isArray(indexes) ? indexes.length : 1)]]);
 }
@@ -97,8 +97,8 @@ export function toShardMember(
     return {
       id,
       state: isRunningOrPaused(node) ? 'silent' : 'stopped',
-      copy: UNKNOWN_DATA_COPY,
-      follows: undefined,
+      dataCopy: UNKNOWN_DATA_COPY,
+      masterId: undefined,
     };
   const host = info.get('master_host');
   const masterId =
@@ -106,9 +106,9 @@ export function toShardMember(
   return {
     id,
     state: 'running',
-    copy: dataCopyFromInfo(info),
-    follows: masterId,
-    isLinked: info.get('master_link_status') === 'up',
+    dataCopy: dataCopyFromInfo(info),
+    masterId,
+    isLinkUp: info.get('master_link_status') === 'up',
   };
 }
 
@@ -122,7 +122,7 @@ export async function inspectNodeData(
   const startup = await readServerStartup(engine, id);
   // The logs of servers in one container are mixed, and only the command of one of them is known.
   if (otherNodesInContainer(node, topology.nodes).length > 0)
-    return { startup, files: undefined, history: undefined, hasKnownDataLocation: false };
+    return { startup, files: undefined, loggedHistory: undefined, hasKnownDataLocation: false };
   const warnUnreadable = warnOnError(monitor.log, `the data of ${node.name}`, isFailure);
   const asUnknown = (error: unknown): 'unknown' => warnUnreadable(error) ?? 'unknown';
   const [dataFiles, log] = await Promise.all([
@@ -132,8 +132,7 @@ export async function inspectNodeData(
     }).catch(asUnknown),
   ]);
   const files =
-    dataFiles === 'unknown' ||
-    (dataFiles && (await hasLeftoverSyncSnapshot(monitor, { node, topology }, startup)))
+    dataFiles === 'unknown' || (dataFiles && (await hasLeftoverSyncRdb(monitor, { node, topology }, startup)))
       ? undefined
       : dataFiles;
   const snapshot =
@@ -148,14 +147,14 @@ export async function inspectNodeData(
     startup,
     files,
     fileParts: dataFiles === 'unknown' ? undefined : listDataFiles(dataFiles),
-    history,
+    loggedHistory: history,
     hasKnownDataLocation:
-      dataFiles !== 'unknown' && startup.persistence !== undefined && startup.dataFolder !== 'unknown',
+      dataFiles !== 'unknown' && startup.persistence !== undefined && startup.dataFolderRisk !== 'unknown',
   };
 }
 
 /** Whether a node has been the master at some time, according to its command or its log. */
-export const hasBeenMaster = ({ startup, history }: NodeDataInspection): boolean =>
+export const hasBeenMaster = ({ startup, loggedHistory: history }: NodeDataInspection): boolean =>
   startup.likelyReplicaOf === undefined || history?.hasBeenMaster === true;
 
 function logsNoticesToStdout({ directives }: ServerStartup): boolean {
@@ -165,21 +164,21 @@ function logsNoticesToStdout({ directives }: ServerStartup): boolean {
 }
 
 /** The facts about a stopped node that come from other sources than its log and its files. */
-interface RecordedFacts {
-  readonly records: readonly TakeDownRecord[];
+interface StoppedNodeRecords {
+  readonly records: readonly NodeShutdownRecord[];
   readonly stopRecord: StopRecord | undefined;
   /** Whether its files are known to lack writes. */
   readonly hasUnsavedWrites: boolean;
   /** Whether the sentinels or the cluster take the node for the master. */
-  readonly isNamedMaster: boolean;
+  readonly isReportedMaster: boolean;
 }
 
 /** @throws Failure */
 export async function readStoppedShardMember(
   monitor: ServerAndContainerAccess,
   { node, topology }: NodeInTopology,
-  { startup, files, fileParts, history, hasKnownDataLocation }: NodeDataInspection,
-  { records, stopRecord, hasUnsavedWrites, isNamedMaster }: RecordedFacts,
+  { startup, files, fileParts, loggedHistory: history, hasKnownDataLocation }: NodeDataInspection,
+  { records, stopRecord, hasUnsavedWrites, isReportedMaster: isNamedMaster }: StoppedNodeRecords,
 ): Promise<ShardMember> {
   const container = requireContainer(node);
   const { State } = await inspectContainer(await monitor.connect(), container.id);
@@ -204,10 +203,15 @@ export async function readStoppedShardMember(
     .filter((one) => one.node === node.id || (one.kind === 'consent' && one.container === container.id))
     .filter((one) => one.kind !== 'hold' && isOfLastStop(one));
   const masterStopRecord = nodeRecords.find((one) => one.kind === 'stop');
-  const exit = isContainerRecreated ? 'unknown' : history?.saved || State.ExitCode === 0 ? 'clean' : 'crash';
+  const exit = isContainerRecreated
+    ? 'unknown'
+    : history?.filesSavedAtExit || State.ExitCode === 0
+      ? 'clean'
+      : 'crash';
   const wasAofTurnedOff = files?.kind === 'aof' && monitor.hadAppendOnlyFile(container.id) === false;
   const savedKinds =
-    history?.saved ?? (exit === 'clean' && startup.persistence ? [startup.persistence] : undefined);
+    history?.filesSavedAtExit ??
+    (exit === 'clean' && startup.persistence ? [startup.persistence] : undefined);
   const kind =
     hasUnsavedWrites || masterStopRecord?.isUnsaved || wasAofTurnedOff
       ? 'stale'
@@ -215,7 +219,7 @@ export async function readStoppedShardMember(
   const exitedAt = Math.max(1, Date.parse(State.FinishedAt) || 0);
   const configuredMaster =
     startup.likelyReplicaOf && nodeIdAt(topology, startup.likelyReplicaOf.ip, startup.likelyReplicaOf.port);
-  const lastMasterId = history?.source && nodeIdOfAddress(topology, history.source);
+  const lastMasterId = history?.lastMasterAddress && nodeIdOfAddress(topology, history.lastMasterAddress);
   // A script that we cannot read will most likely do what it did last time.
   const masterId = configuredMaster ?? (hasKnownDataLocation || history?.isMaster ? undefined : lastMasterId);
   const wasMaster =
@@ -226,26 +230,26 @@ export async function readStoppedShardMember(
   const areFilesReplaced = stopRecord?.startedAt === State.StartedAt && !lastStop;
   const baseCopy = dataCopyOfStoppedServer(
     { kind, at: exitedAt, wasMaster, wasEmptied: lastStop?.wasEmptied, areFilesReplaced },
-    { files, history, stopRecord },
+    { files, loggedHistory: history, stopRecord },
   );
   const content = !files && hasKnownDataLocation ? 'blank' : baseCopy.content;
   const copy: DataCopy = {
     ...baseCopy,
     content,
     // An outdated file may have fewer, but for a master the higher count errs toward a backup.
-    keys: content !== 'unknown' ? 0 : wasMaster || kind !== 'stale' ? lastStop?.keys : undefined,
+    keyCount: content !== 'unknown' ? 0 : wasMaster || kind !== 'stale' ? lastStop?.keys : undefined,
     isWritableReplica: !wasMaster && lastDirectiveArgs('replica-read-only', startup.directives)?.[0] === 'no',
   };
   return {
     id: node.id,
     state: 'stopped',
-    copy,
-    follows: masterId,
-    exit,
-    masterUntil: wasMaster ? exitedAt : undefined,
-    killedAt: lastStop?.killedAt,
+    dataCopy: copy,
+    masterId,
+    exitKind: exit,
+    exitedAsMasterAt: wasMaster ? exitedAt : undefined,
+    positionAtKill: lastStop?.killedAt,
     hasConfigFile: startup.configFile !== undefined,
-    isGivenUp: nodeRecords.some(({ kind }) => kind === 'consent'),
+    isDataLossAccepted: nodeRecords.some(({ kind }) => kind === 'consent'),
   };
 }
 
@@ -267,10 +271,10 @@ export async function findStoppedNodeWithRole(
   role: string,
 ): Promise<NodeSnapshot | undefined> {
   const stoppedNodes = topology.nodes.filter(({ container }) => container?.state === 'exited');
-  if (role === 'sentinel') return stoppedNodes.find(({ intended }) => intended === role);
+  if (role === 'sentinel') return stoppedNodes.find(({ intendedRole: intended }) => intended === role);
   if (role !== 'master' && role !== 'replica') return undefined;
-  for (const node of stoppedNodes.filter(({ intended }) => intended !== 'sentinel')) {
-    const { history, startup } = await inspectNodeData(monitor, { node, topology });
+  for (const node of stoppedNodes.filter(({ intendedRole: intended }) => intended !== 'sentinel')) {
+    const { loggedHistory: history, startup } = await inspectNodeData(monitor, { node, topology });
     if ((history?.isMaster ?? startup.likelyReplicaOf === undefined) === (role === 'master')) return node;
   }
   return undefined;
@@ -282,7 +286,7 @@ export async function findStoppedNodeWithRole(
  * The record that we wrote when we paused a node. Undefined if somebody else paused it, or it has run since.
  * @throws Failure
  */
-export async function readFreezeRecord(
+export async function readPausedContainerRecord(
   engine: Engine,
   node: NodeSnapshot,
 ): Promise<PausedContainerRecord | undefined> {
@@ -303,21 +307,21 @@ export function asCrashedShardMember(
   hasConfigFile: boolean,
 ): ShardMember {
   const leftAt = Number(info.get('server_time_usec')) / 1000;
-  const { hints } = member.copy;
+  const { recencyHints: hints } = member.dataCopy;
   const capAtLeftAt = (time: number | undefined): number | undefined => time && Math.min(time, leftAt);
   return {
     ...member,
     state: 'stopped',
-    exit: 'crash',
-    isLinked: false,
-    masterUntil: info.get('role') === 'master' ? leftAt : undefined,
+    exitKind: 'crash',
+    isLinkUp: false,
+    exitedAsMasterAt: info.get('role') === 'master' ? leftAt : undefined,
     hasConfigFile,
-    copy: {
-      ...member.copy,
-      hints: hints && {
+    dataCopy: {
+      ...member.dataCopy,
+      recencyHints: hints && {
         ...hints,
         changedAt: capAtLeftAt(hints.changedAt),
-        linkedUntil: capAtLeftAt(hints.linkedUntil),
+        lastMasterContactAt: capAtLeftAt(hints.lastMasterContactAt),
       },
     },
   };
@@ -330,6 +334,6 @@ export function withInfoReply(node: NodeSnapshot, info: InfoFields): NodeSnapsho
   const server = parseServerFacts(info);
   return {
     ...node,
-    answer: { kind: 'data', at: Date.now(), tookMs: 0, server, replication, cluster: undefined },
+    pollResult: { kind: 'data', at: Date.now(), tookMs: 0, server, replication, cluster: undefined },
   };
 }

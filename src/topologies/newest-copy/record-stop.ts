@@ -1,6 +1,6 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
+import { writeShutdownRecord } from '../../core/docker/records/shutdown-records';
 import { readStopRecords, writeStopRecord } from '../../core/docker/records/stop-records';
-import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
 import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { listDataFiles } from '../../core/model/copies/examined-copy';
 import { buildStopRecord, findStopRecord } from '../../core/model/copies/stop-record';
@@ -12,9 +12,9 @@ import { dataNodes, observedRole, otherNodesInContainer, requireContainer } from
 import type { EngineAccess, RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import type { NodeInTopology } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { writePauseCommands } from '../nodes/pause-commands';
 import { isExpectedError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 import { findNodeDataFiles } from './data-files';
 import { inspectNodeData } from './read-member';
 
@@ -39,7 +39,7 @@ export async function readInfoBeforeStop(
   method: 'stop' | 'kill',
 ): Promise<NodeInfoBeforeStop | undefined> {
   const isWorthRecording =
-    node.answer.kind === 'data' &&
+    node.pollResult.kind === 'data' &&
     node.container?.state === 'running' &&
     dataNodes(topology).length > 1 &&
     otherNodesInContainer(node, topology.nodes).length === 0;
@@ -64,7 +64,7 @@ async function readFinalInfo(
   const isMaster = observedRole(node) === 'master';
   const pauseIfNeeded = isKilled === isMaster ? writePauseCommands('pause') : [];
   const connection = await monitor.connectionTo(node.id);
-  const reply = (await connection.batch([...pauseIfNeeded, ['INFO', 'all']], timeLimits.poll)).at(-1);
+  const reply = (await connection.runAllSettled([...pauseIfNeeded, ['INFO', 'all']], timeLimits.poll)).at(-1);
   if (reply instanceof Error) throw reply;
   return parseInfo(String(reply));
 }
@@ -76,9 +76,9 @@ async function writePosition(
   const engine = await monitor.connect();
   const { id: container } = requireContainer(node);
   const dataFiles = await findNodeDataFiles(engine, container, await readServerStartup(engine, container));
-  const parts = info.get('aof_enabled') === '1' ? (dataFiles?.parts ?? []) : [];
+  const parts = info.get('aof_enabled') === '1' ? (dataFiles?.aofParts ?? []) : [];
   const previousRecord = findStopRecord(await readStopRecords(engine), node.id, container);
-  const recordFields = buildStopRecord({ info, parts, isKilled, previousRecord });
+  const recordFields = buildStopRecord({ info, aofParts: parts, isKilled, previousRecord });
   const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
   await writeStopRecord(engine, topology, {
     node: node.id,
@@ -90,10 +90,13 @@ async function writePosition(
 }
 
 /** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
-export async function recordDataLossConsent({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
+export async function recordDataLossConsent(
+  { monitor, topology }: TopologyOperationScope,
+  node: NodeSnapshot,
+): Promise<void> {
   const engine = await monitor.connect();
   const { State } = await inspectContainer(engine, requireContainer(node).id);
-  await writeTakeDownRecord(engine, topology, {
+  await writeShutdownRecord(engine, topology, {
     kind: 'consent',
     topology: topology.id,
     node: node.id,

@@ -1,10 +1,10 @@
+import { readShutdownRecords } from '../../core/docker/records/shutdown-records';
 import { readStopRecords } from '../../core/docker/records/stop-records';
-import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import type { RecencyHints, StreamPositionLink } from '../../core/model/copies/copy';
-import { dataCopyOfRunningServer, linksFromSyncedShutdown } from '../../core/model/copies/examined-copy';
+import { dataCopyOfRunningServer, positionLinksFromShutdown } from '../../core/model/copies/examined-copy';
 import { dataFingerprint } from '../../core/model/copies/running-copy';
+import { type NodeShutdownRecord, stoppedMasterRecordsIn } from '../../core/model/copies/shutdown-record';
 import { findStopRecord, type StopRecord } from '../../core/model/copies/stop-record';
-import { stoppedMasterRecordsIn, type TakeDownRecord } from '../../core/model/copies/take-down-record';
 import { requireTopologyExists, throwIfCancelled, warnOnError } from '../../core/model/failure';
 import { joinFirstThreeNames } from '../../core/model/node-names';
 import { isPaused, isPausedOrCutOff, isRunningOrPaused } from '../../core/model/node-presence';
@@ -20,7 +20,7 @@ import { infoShowsPositionReached, streamPositionFromInfo } from '../nodes/maste
 import { replicaKnowsOpenSlots } from '../nodes/master-status';
 import { readPersistence } from '../nodes/persistence';
 import { isServerRequestError } from '../nodes/server-errors';
-import { settleAll, waitWithProgress } from '../nodes/wait';
+import { awaitAllThenThrow, waitWithProgress } from '../nodes/wait';
 import { NodeContentReader } from './content-reader';
 import { DataCopyComparer } from './data-copy-comparer';
 import { decideShardAction } from './decide';
@@ -33,9 +33,9 @@ import {
   type NodeDataInspection,
   nodeIdAt,
   nodeIdOfAddress,
-  readFreezeRecord,
   readFullInfo,
   readNodeStartup,
+  readPausedContainerRecord,
   readStoppedShardMember,
   toShardMember,
 } from './read-member';
@@ -43,10 +43,10 @@ import {
   type DataComparisonResult,
   isRunningMaster,
   mayHaveData,
+  type ShardFactRequest,
   type ShardMember,
-  type ShardQuestion,
   type ShardState,
-  shardQuestionKey,
+  shardFactRequestKey,
 } from './shard';
 
 export interface ShardReadOptions {
@@ -65,7 +65,7 @@ export interface ShardReadOptions {
 const NO_HINTS: RecencyHints = {
   changedAt: undefined,
   isTimeOfWrite: false,
-  linkedUntil: undefined,
+  lastMasterContactAt: undefined,
   isAppendOnly: false,
   hasReplicated: false,
 };
@@ -77,7 +77,7 @@ const NO_HINTS: RecencyHints = {
 export class ShardAnalyzer {
   /** Whether the last plan takes two copies to differ only because comparing them would have taken too long. */
   wasComparisonSkipped = false;
-  readonly contents: NodeContentReader;
+  readonly contentReader: NodeContentReader;
   readonly #members = new Map<string, ShardMember>();
   readonly #infos = new Map<string, InfoFields>();
   /** The INFO replies of the nodes that are paused or cut off, as far as a start depends on them. */
@@ -90,7 +90,7 @@ export class ShardAnalyzer {
   readonly #cachedStoppedMembers = new Map<string, Partial<ShardMember>>();
   readonly #inspections = new Map<string, Promise<NodeDataInspection>>();
   readonly #keepsDataByNodeId = new Map<string, Promise<boolean>>();
-  #takeDownRecords: Promise<TakeDownRecord[]> | undefined;
+  #shutdownRecords: Promise<NodeShutdownRecord[]> | undefined;
   #stopRecords: Promise<StopRecord[]> | undefined;
 
   constructor(
@@ -99,7 +99,7 @@ export class ShardAnalyzer {
     readonly shard: ShardNodes,
     readonly operation: OperationContext,
   ) {
-    this.contents = new NodeContentReader({ monitor, operation }, async (node) => ({
+    this.contentReader = new NodeContentReader({ monitor, operation }, async (node) => ({
       ...(await this.#inspect(node)),
       isEmpty: this.#members.has(node.id) && !mayHaveData(this.memberById(node.id)),
     }));
@@ -122,7 +122,7 @@ export class ShardAnalyzer {
   /** Asks the running nodes anew. @throws Failure, Cancelled */
   async plan(action: ShardAction, options: ShardReadOptions = {}): Promise<ShardActionPlan> {
     const stepText = text('Reading the data of {0}', joinFirstThreeNames(this.shard.nodes));
-    await waitWithProgress(this.operation.step, stepText, () =>
+    await waitWithProgress(this.operation.reportStep, stepText, () =>
       this.#readRunningNodes(options.catchUpTimeoutMs ?? 0),
     );
     await (action.kind === 'start'
@@ -146,12 +146,12 @@ export class ShardAnalyzer {
   /** Whether a running node may overwrite another without a backup. @throws Failure, Cancelled */
   async mayOverwrite(nodeId: string, otherId: string): Promise<boolean> {
     await this.#readRunningNodes(0);
-    const decide = (): { covers: boolean } | { question: ShardQuestion } => {
+    const decide = (): { covers: boolean } | { factRequest: ShardFactRequest } => {
       const comparer = new DataCopyComparer(this.#toShardState());
       const node = this.memberById(nodeId);
       const other = this.memberById(otherId);
       const covers = comparer.hasAllWritesOf(node, other) && !comparer.needsBackupDespiteProof(node, other);
-      return comparer.question ? { question: comparer.question } : { covers };
+      return comparer.pendingFactRequest ? { factRequest: comparer.pendingFactRequest } : { covers };
     };
     return (
       await this.#decideAnsweringQuestions<{ covers: boolean }>(decide, {
@@ -161,20 +161,20 @@ export class ShardAnalyzer {
   }
 
   async #decideAnsweringQuestions<T extends object>(
-    decide: () => T | { readonly question: ShardQuestion },
+    decide: () => T | { readonly factRequest: ShardFactRequest },
     options: ShardReadOptions,
   ): Promise<T> {
     for (;;) {
       throwIfCancelled(this.operation.signal);
       const result = decide();
-      if (!('question' in result)) return result;
-      const { question } = result;
-      if ('of' in question)
+      if (!('factRequest' in result)) return result;
+      const { factRequest: question } = result;
+      if ('otherNode' in question)
         this.#comparisonResults.set(
-          shardQuestionKey(question),
-          await this.#answerComparison(question, options),
+          shardFactRequestKey(question),
+          await this.#runComparison(question, options),
         );
-      else if (question.about === 'count') await this.#countKeys(this.node(question.node), options);
+      else if (question.aspect === 'count') await this.#countKeys(this.node(question.node), options);
       else await this.#readDetails(this.node(question.node), options);
     }
   }
@@ -190,7 +190,7 @@ export class ShardAnalyzer {
   }
 
   close(): Promise<void> {
-    return this.contents.close();
+    return this.contentReader.close();
   }
 
   #hasMaster(): boolean {
@@ -203,9 +203,9 @@ export class ShardAnalyzer {
   }
 
   #toShardState(): ShardState {
-    const { origin, nodes, manual } = this.topology;
+    const { origin, nodes, manualMode: manual } = this.topology;
     // Sentinels that the user wires by hand may not monitor anything yet.
-    const shape = manual && this.shard.namedMasterId === undefined ? 'replication' : this.topology.shape;
+    const shape = manual && this.shard.reportedMasterId === undefined ? 'replication' : this.topology.shape;
     const hasZeroPriority = ({ id }: ShardMember): number =>
       Number(this.#infos.get(id)?.get('slave_priority') === '0');
     // Of equal copies, the first is promoted.
@@ -215,9 +215,9 @@ export class ShardAnalyzer {
     return {
       shape,
       members,
-      named: this.shard.namedMasterId,
-      answers: this.#comparisonResults,
-      isWatched:
+      reportedMasterId: this.shard.reportedMasterId,
+      comparisonResults: this.#comparisonResults,
+      hasRunningVoters:
         shape !== 'replication' &&
         nodes.some((node) => isRunningOrPaused(node) && !this.#members.has(node.id)),
       savesRoles: shape === 'cluster' || (origin === 'created' && !manual),
@@ -246,8 +246,8 @@ export class ShardAnalyzer {
         if (performance.now() > deadline || !isCatchingUp) return;
       }
     };
-    await settleAll(nodes.filter((node) => observedRole(node) === 'master').map(readNode));
-    await settleAll(nodes.filter((node) => observedRole(node) !== 'master').map(readNode));
+    await awaitAllThenThrow(nodes.filter((node) => observedRole(node) === 'master').map(readNode));
+    await awaitAllThenThrow(nodes.filter((node) => observedRole(node) !== 'master').map(readNode));
   }
 
   #tryReadInfo(node: NodeSnapshot): Promise<InfoFields | undefined> {
@@ -260,7 +260,7 @@ export class ShardAnalyzer {
   }
 
   #isCatchingUp(nodeId: string): boolean {
-    const { follows = '', isLinked } = this.memberById(nodeId);
+    const { masterId: follows = '', isLinkUp: isLinked } = this.memberById(nodeId);
     const info = this.#infos.get(nodeId);
     const masterInfo = this.#infos.get(follows);
     if (
@@ -287,23 +287,23 @@ export class ShardAnalyzer {
       const { likelyReplicaOf: masterAddress } = mayChangeRole ? await readNodeStartup(monitor, node) : {};
       const masterId = mayChangeRole
         ? masterAddress && nodeIdAt(topology, masterAddress.ip, masterAddress.port)
-        : this.memberById(node.id).follows;
+        : this.memberById(node.id).masterId;
       this.#updateMember(node.id, {
-        afterStop: { keepsData: savesBeforeStop || (await this.keepsDataAfterStop(node)), follows: masterId },
+        afterStop: { keepsData: savesBeforeStop || (await this.keepsDataAfterStop(node)), masterId },
       });
     };
-    await settleAll(
+    await awaitAllThenThrow(
       shard.nodes.filter((node) => ids.includes(node.id) && isRunningOrPaused(node)).map(readNode),
     );
     const master = shard.nodes.find(({ id }) => isRunningMaster(this.memberById(id)));
     if (master)
       for (const node of shard.nodes)
-        this.#updateMember(node.id, { isUnfit: !replicaKnowsOpenSlots(node, master) });
+        this.#updateMember(node.id, { cannotReplaceMaster: !replicaKnowsOpenSlots(node, master) });
   }
 
   /** A paused master counts even if it stays paused, because no replica may be elected without its writes. */
   async #readPausedOrCutOffNode(node: NodeSnapshot, isReturning: boolean): Promise<void> {
-    const freezeRecord = await readFreezeRecord(await this.monitor.connect(), node);
+    const freezeRecord = await readPausedContainerRecord(await this.monitor.connect(), node);
     const recordedInfo = freezeRecord && new Map(Object.entries(freezeRecord.info));
     const info = isPaused(node) || !isReturning ? recordedInfo : await this.#tryReadInfo(node);
     if (!info || !(isReturning || info.get('role') === 'master')) return;
@@ -312,8 +312,8 @@ export class ShardAnalyzer {
   }
 
   async #prepareStart(startingIds: readonly string[], options: ShardReadOptions): Promise<void> {
-    const { nodes, namedMasterId } = this.shard;
-    await settleAll(
+    const { nodes, reportedMasterId: namedMasterId } = this.shard;
+    await awaitAllThenThrow(
       nodes
         .filter(isPausedOrCutOff)
         .map((node) => this.#readPausedOrCutOffNode(node, startingIds.includes(node.id))),
@@ -321,19 +321,19 @@ export class ShardAnalyzer {
     const stoppedNodes = nodes.filter(
       (node) => !isRunningOrPaused(node) || this.#pausedOrCutOffInfos.has(node.id),
     );
-    await settleAll(stoppedNodes.map((node) => this.#readDetails(node, options)));
+    await awaitAllThenThrow(stoppedNodes.map((node) => this.#readDetails(node, options)));
     const [master, ...moreMasters] = stoppedNodes.filter(
-      ({ id }) => this.memberById(id).follows === undefined,
+      ({ id }) => this.memberById(id).masterId === undefined,
     );
-    const masterStopRecord = stoppedMasterRecordsIn(await this.#readTakeDownRecords()).find(
+    const masterStopRecord = stoppedMasterRecordsIn(await this.#readShutdownRecords()).find(
       ({ node }) => node === namedMasterId,
     );
-    for (const { id, state, follows } of this.#members.values()) {
+    for (const { id, state, masterId: follows } of this.#members.values()) {
       if (masterStopRecord?.lagging.includes(id))
-        this.#updateMember(id, { isUnfit: masterStopRecord.hasOpenSlots || state === 'silent' });
+        this.#updateMember(id, { cannotReplaceMaster: masterStopRecord.hasOpenSlots || state === 'silent' });
       if (this.topology.shape === 'cluster') {
         if (state === 'stopped')
-          this.#updateMember(id, { follows: id === namedMasterId ? undefined : namedMasterId });
+          this.#updateMember(id, { masterId: id === namedMasterId ? undefined : namedMasterId });
       } else if (follows !== undefined) {
         // A stopped container has no address, unless it is a fixed one.
         const source =
@@ -341,7 +341,7 @@ export class ShardAnalyzer {
         const mayFollowOldMaster =
           source !== undefined && state === 'stopped' && !this.#toShardState().savesRoles;
         this.#updateMember(id, {
-          follows: source ?? follows,
+          masterId: source ?? follows,
           followsOldMaster: mayFollowOldMaster && (await this.#isOldMaster(source)),
         });
       }
@@ -352,7 +352,7 @@ export class ShardAnalyzer {
   async #findMemberIdAt(idOrAddress: string): Promise<string | undefined> {
     if (this.#members.has(idOrAddress)) return idOrAddress;
     for (const node of this.shard.nodes) {
-      const { aliases } = (await this.#inspect(node)).startup;
+      const { networkAliases: aliases } = (await this.#inspect(node)).startup;
       if (aliases.some((alias) => `${alias}:${node.port}` === idOrAddress)) return node.id;
     }
     return undefined;
@@ -363,12 +363,12 @@ export class ShardAnalyzer {
     return !isRunningMaster(this.memberById(nodeId)) && hasBeenMaster(await this.#inspect(this.node(nodeId)));
   }
 
-  #readTakeDownRecords(): Promise<TakeDownRecord[]> {
+  #readShutdownRecords(): Promise<NodeShutdownRecord[]> {
     const containers = this.shard.nodes.map((node) => requireContainer(node).id);
-    this.#takeDownRecords ??= this.monitor
+    this.#shutdownRecords ??= this.monitor
       .connect()
-      .then((engine) => readTakeDownRecords(engine, this.topology.id, containers));
-    return this.#takeDownRecords;
+      .then((engine) => readShutdownRecords(engine, this.topology.id, containers));
+    return this.#shutdownRecords;
   }
 
   #inspect(node: NodeSnapshot): Promise<NodeDataInspection> {
@@ -383,34 +383,34 @@ export class ShardAnalyzer {
     const { monitor, topology } = this;
     const member = this.memberById(node.id);
     if (readsInfoOnly) {
-      const links = [...member.copy.links, ...(this.#cachedPositionLinks.get(node.id) ?? [])];
+      const links = [...member.dataCopy.positionLinks, ...(this.#cachedPositionLinks.get(node.id) ?? [])];
       const cachedDetails = this.#cachedStoppedMembers.get(node.id) ?? {
-        copy: { ...member.copy, links, hints: NO_HINTS },
+        dataCopy: { ...member.dataCopy, positionLinks: links, recencyHints: NO_HINTS },
       };
       return this.#updateMember(node.id, cachedDetails);
     }
     const stepText = text('Reading the data of {0}', node.name);
-    const inspection = await waitWithProgress(this.operation.step, stepText, () => this.#inspect(node));
+    const inspection = await waitWithProgress(this.operation.reportStep, stepText, () => this.#inspect(node));
     this.#stopRecords ??= monitor.connect().then(readStopRecords);
     const stopRecord = findStopRecord(await this.#stopRecords, node.id, requireContainer(node).id);
     const pausedOrCutOffInfo = this.#pausedOrCutOffInfos.get(node.id);
     const info = pausedOrCutOffInfo ?? this.#infos.get(node.id);
     const recordedFacts = {
-      records: info ? [] : await this.#readTakeDownRecords(),
+      records: info ? [] : await this.#readShutdownRecords(),
       stopRecord,
       hasUnsavedWrites: unsavedNodeIds.includes(node.id),
-      isNamedMaster: node.id === this.shard.namedMasterId,
+      isReportedMaster: node.id === this.shard.reportedMasterId,
     };
     const details = info
-      ? { copy: dataCopyOfRunningServer(info, { ...inspection, stopRecord }) }
+      ? { dataCopy: dataCopyOfRunningServer(info, { ...inspection, stopRecord }) }
       : await readStoppedShardMember(monitor, { node, topology }, inspection, recordedFacts);
-    const syncedShutdown = inspection.history?.syncedShutdown;
+    const syncedShutdown = inspection.loggedHistory?.syncedShutdown;
     const infoAt = (address: string) => this.#infos.get(nodeIdOfAddress(topology, address));
     const links = [
-      ...details.copy.links,
-      ...(syncedShutdown ? linksFromSyncedShutdown(syncedShutdown, infoAt) : []),
+      ...details.dataCopy.positionLinks,
+      ...(syncedShutdown ? positionLinksFromShutdown(syncedShutdown, infoAt) : []),
     ];
-    const change = { ...details, copy: { ...details.copy, links } };
+    const change = { ...details, dataCopy: { ...details.dataCopy, positionLinks: links } };
     this.#cachedPositionLinks.set(node.id, links);
     if (!info) this.#cachedStoppedMembers.set(node.id, change);
     this.#updateMember(node.id, change);
@@ -426,29 +426,29 @@ export class ShardAnalyzer {
   }
 
   async #countKeys(node: NodeSnapshot, { readsInfoOnly }: ShardReadOptions): Promise<void> {
-    const keys = readsInfoOnly ? Number.NaN : await this.contents.countKeys(node);
-    const copy = { ...this.memberById(node.id).copy, keys };
+    const keys = readsInfoOnly ? Number.NaN : await this.contentReader.countKeys(node);
+    const copy = { ...this.memberById(node.id).dataCopy, keyCount: keys };
     if (!readsInfoOnly)
-      this.#cachedStoppedMembers.set(node.id, { ...this.#cachedStoppedMembers.get(node.id), copy });
-    this.#updateMember(node.id, { copy });
+      this.#cachedStoppedMembers.set(node.id, { ...this.#cachedStoppedMembers.get(node.id), dataCopy: copy });
+    this.#updateMember(node.id, { dataCopy: copy });
   }
 
-  async #answerComparison(
-    question: Extract<ShardQuestion, { of: string }>,
+  async #runComparison(
+    question: Extract<ShardFactRequest, { otherNode: string }>,
     options: ShardReadOptions,
   ): Promise<DataComparisonResult> {
-    const { about, node, of: otherId } = question;
+    const { aspect: about, node, otherNode: otherId } = question;
     const { readsInfoOnly, limitsComparisonTime = false } = options;
     const dataFingerprints = [node, otherId]
       .map((id) => this.#infos.get(id))
       .map((info) => info && dataFingerprint(info));
-    const key = [shardQuestionKey(question), ...dataFingerprints].join();
+    const key = [shardFactRequestKey(question), ...dataFingerprints].join();
     if (
       !this.#comparisonCache.has(key) &&
       !readsInfoOnly &&
       ![node, otherId].some((id) => this.memberById(id).isCatchingUp)
     ) {
-      const result = await this.contents.compare(
+      const result = await this.contentReader.compare(
         about,
         this.node(node),
         this.node(otherId),

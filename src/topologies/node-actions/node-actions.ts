@@ -8,13 +8,13 @@ import type { OperationEffects, TopologySnapshot } from '../../core/model/snapsh
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { NodeInTopology } from '../nodes/node-handle';
+import type { OperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
-import type { Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import type { OperationOptions, OperationOutcome } from '../operations/operation-run';
 import { prepareEndOfPartition } from '../partition/restarted-masters';
 import { runOperation } from '../run-operation';
-import { resumeLeftoverSentinelPauses } from '../start-stop/leftover-holds';
+import { resumeLeftoverSentinelPauses } from '../start-stop/leftover-promotion-blocks';
 import {
   killNodes,
   pauseNodes,
@@ -26,11 +26,11 @@ import {
   unpauseNodes,
 } from '../start-stop/lifecycle';
 import {
-  confirmKilled,
+  confirmNodesKilled,
   confirmNodesPaused,
   confirmNodesStarted,
+  confirmNodesStopped,
   confirmNodesUnpaused,
-  confirmStopped,
   type NodeStateCheck,
 } from '../verify/node-states';
 
@@ -42,15 +42,15 @@ export interface SelectedNode extends NodeInTopology {
 /** An action on the containers of nodes, and how the activity describes it. */
 interface NodeAction {
   /** The capability that every chosen node must have. */
-  readonly capability: ContainerCapability;
+  readonly requiredCapability: ContainerCapability;
   readonly run: (
-    work: Work<EngineMonitor>,
+    scope: OperationScope<EngineMonitor>,
     nodeIds: string[],
     options: StopNodesOptions,
   ) => Promise<readonly Remark[]>;
-  readonly confirm: NodeStateCheck;
+  readonly verifyNodeStates: NodeStateCheck;
   readonly describeProgress: (subject: Text) => Text;
-  readonly done: (subject: Text) => Text;
+  readonly describeSuccess: (subject: Text) => Text;
   readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => OperationEffects | undefined;
   readonly expectedEngineActions: readonly ContainerAction[];
   /** Whether the topology is locked while the action runs. */
@@ -63,32 +63,32 @@ export const NODE_ACTIONS = {
    * first have to change other nodes, or to create what was removed.
    */
   start: {
-    capability: 'startable',
-    run: (work, nodeIds) => startNodes(work, nodeIds),
-    confirm: confirmNodesStarted,
+    requiredCapability: 'startable',
+    run: (scope, nodeIds) => startNodes(scope, nodeIds),
+    verifyNodeStates: confirmNodesStarted,
     describeProgress: (subject) => text('Starting {0}', subject),
-    done: (subject) => text('Started {0}', subject),
+    describeSuccess: (subject) => text('Started {0}', subject),
     effects: nodeStartEffects,
     expectedEngineActions: ['start'],
     isExclusive: (monitor, nodeIds) => topologiesToRebuild(monitor, nodeIds).length > 0 || 'ifNeeded',
   },
   /** Graceful: servers may save first. */
   stop: {
-    capability: 'stoppable',
+    requiredCapability: 'stoppable',
     run: stopNodes,
-    confirm: confirmStopped,
+    verifyNodeStates: confirmNodesStopped,
     describeProgress: (subject) => text('Stopping {0}', subject),
-    done: (subject) => text('Stopped {0}', subject),
+    describeSuccess: (subject) => text('Stopped {0}', subject),
     effects: topologyStopEffects,
     expectedEngineActions: ['end'],
     isExclusive: () => true,
   },
   restart: {
-    capability: 'stoppable',
+    requiredCapability: 'stoppable',
     run: restartNodes,
-    confirm: confirmNodesStarted,
+    verifyNodeStates: confirmNodesStarted,
     describeProgress: (subject) => text('Restarting {0}', subject),
-    done: (subject) => text('Restarted {0}', subject),
+    describeSuccess: (subject) => text('Restarted {0}', subject),
     effects: nodeRestartEffects,
     expectedEngineActions: ['end', 'start'],
     isExclusive: () => true,
@@ -97,34 +97,34 @@ export const NODE_ACTIONS = {
    * Freezes nodes: connections stay open, but nothing answers. This is fault injection, so it is possible at any time.
    */
   pause: {
-    capability: 'pausable',
-    run: (work, nodeIds) =>
-      pauseNodes(work, nodeIds, {
+    requiredCapability: 'pausable',
+    run: (scope, nodeIds) =>
+      pauseNodes(scope, nodeIds, {
         // In manual mode, the user is meant to see what a master does when it wakes up.
-        idsWithoutWritePause: nodeIds.filter((id) => work.monitor.store.findNode(id)?.topology.manual),
+        idsWithoutWritePause: nodeIds.filter((id) => scope.monitor.store.findNode(id)?.topology.manualMode),
       }),
-    confirm: confirmNodesPaused,
+    verifyNodeStates: confirmNodesPaused,
     describeProgress: (subject) => text('Pausing {0}', subject),
-    done: (subject) => text('Paused {0}', subject),
+    describeSuccess: (subject) => text('Paused {0}', subject),
     expectedEngineActions: ['pause'],
     isExclusive: () => false,
   },
   unpause: {
-    capability: 'unpausable',
+    requiredCapability: 'unpausable',
     run: unpauseNodes,
-    confirm: confirmNodesUnpaused,
+    verifyNodeStates: confirmNodesUnpaused,
     describeProgress: (subject) => text('Unpausing {0}', subject),
-    done: (subject) => text('Unpaused {0}', subject),
+    describeSuccess: (subject) => text('Unpaused {0}', subject),
     expectedEngineActions: ['unpause'],
     isExclusive: () => 'ifNeeded',
   },
   /** SIGKILL without warning, like a crash. Like pausing, it needs a running container and is possible at any time. */
   kill: {
-    capability: 'pausable',
+    requiredCapability: 'pausable',
     run: killNodes,
-    confirm: confirmKilled,
+    verifyNodeStates: confirmNodesKilled,
     describeProgress: (subject) => text('Killing {0}', subject),
-    done: (subject) => text('Killed {0}', subject),
+    describeSuccess: (subject) => text('Killed {0}', subject),
     expectedEngineActions: ['end'],
     isExclusive: () => false,
   },
@@ -144,7 +144,7 @@ export function describeNodeAction(
     const progressTitle = text('Waiting for {0} to respond', describeNodeNames(namesOf(selectedNodes)));
     return { progressTitle, done: text('None of these nodes had to be started'), changed: changedNames };
   }
-  const { describeProgress, done }: NodeAction = NODE_ACTIONS[name];
+  const { describeProgress, describeSuccess: done }: NodeAction = NODE_ACTIONS[name];
   return {
     progressTitle: describeProgress(describeNodeNames(changedNames)),
     done: done(describeNodeNames(changedNames)),
@@ -164,7 +164,7 @@ export async function runNodeAction(
   operation: OperationContext,
   options: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
-  const { run, confirm, expectedEngineActions }: NodeAction = NODE_ACTIONS[name];
+  const { run, verifyNodeStates: confirm, expectedEngineActions }: NodeAction = NODE_ACTIONS[name];
   const startsNodes = expectedEngineActions.includes('start');
   const nodeIds = selectedNodes.map(({ node }) => node.id);
   const topologies = [...new Map(selectedNodes.map(({ topology }) => [topology.id, topology])).values()];
@@ -179,15 +179,15 @@ export async function runNodeAction(
       ? await resumeSentinelsOf(app, topologies, operation, nodeIds)
       : [];
   const partitionFinishers = startsNodes
-    ? await settleAll(topologies.map((topology) => prepareEndOfPartition(app, topology)))
+    ? await awaitAllThenThrow(topologies.map((topology) => prepareEndOfPartition(app, topology)))
     : [];
 
   let remarks: readonly Remark[];
   try {
-    const onActionSucceeded = await app.features.beforeNodeAction(app.monitor, name, selectedNodes);
+    const onActionSucceeded = await app.featureHooks.beforeNodeAction(app.monitor, name, selectedNodes);
     remarks = await runInTopologies(app, topologyOperations, operation, async (context) => {
-      const work = { monitor: app.monitor, operation: context };
-      return [...(await run(work, nodeIds, options)), ...(await confirm(work, nodeIds))];
+      const scope = { monitor: app.monitor, operation: context };
+      return [...(await run(scope, nodeIds, options)), ...(await confirm(scope, nodeIds))];
     });
     onActionSucceeded();
   } catch (error) {
@@ -250,10 +250,10 @@ function operationOptionsFor(
   };
   return {
     progressTitle,
-    effects: effects?.(topology, allIds),
-    exclusive: isExclusive(monitor, topologyNodeIds),
+    intendedEffects: effects?.(topology, allIds),
+    takesLock: isExclusive(monitor, topologyNodeIds),
     startsNodes: expectedEngineActions.includes('start'),
-    entry: { nodes: topologyNodeIds, stepActions: expectedEngineActions, describeOutcome },
+    activityEntry: { nodes: topologyNodeIds, actionsShownAsSteps: expectedEngineActions, describeOutcome },
   };
 }
 

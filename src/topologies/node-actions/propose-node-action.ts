@@ -12,7 +12,10 @@ import { userActionTitle } from '../../core/model/user-actions';
 import { resolvePausedNodeName, selectContainerNodes } from '../../core/select-node';
 import { findStoppedNodeWithRole } from '../newest-copy/read-member';
 import type { Proposal } from '../proposal';
-import { releaseLeftoverHolds, resumeLeftoverSentinelPauses } from '../start-stop/leftover-holds';
+import {
+  releaseLeftoverPromotionBlocks,
+  resumeLeftoverSentinelPauses,
+} from '../start-stop/leftover-promotion-blocks';
 import { findStoppedNodeIds } from '../start-stop/lifecycle';
 import { makeTopologyPermanent } from '../temporary/keep-topology';
 import { describeTiltedSentinels } from '../verify/tilted-sentinels';
@@ -52,8 +55,9 @@ const sentinelTiltRemarksAfter = async (
 
 /** Includes nodes that have to be rebuilt, which stops all others if their network is gone. */
 function nodesToStart(topology: TopologySnapshot, selectors: readonly string[]): NodeSnapshot[] {
-  const { missing } = topology;
-  if (selectors.length === 0 && (missing?.network || missing?.holder)) return startableNodes(topology);
+  const { missingParts: missing } = topology;
+  if (selectors.length === 0 && (missing?.isNetworkMissing || missing?.isNetworkHolderMissing))
+    return startableNodes(topology);
   const removedNodes = (missing?.nodes ?? []).filter(
     ({ name }) => selectors.length === 0 || selectors.includes(name),
   );
@@ -68,12 +72,12 @@ function nodesToStart(topology: TopologySnapshot, selectors: readonly string[]):
 /** The ids of the nodes whose containers run and keep running, although their servers have not told their roles. */
 async function findRunningUnresponsiveIds(
   { monitor }: Application,
-  { missing }: TopologySnapshot,
+  { missingParts: missing }: TopologySnapshot,
   nodes: readonly NodeSnapshot[],
   signal: AbortSignal,
 ): Promise<string[]> {
   const listedAsRunning = nodes.filter(({ container }) => container?.state === 'running').map(({ id }) => id);
-  if (listedAsRunning.length === 0 || missing?.network || missing?.holder) return [];
+  if (listedAsRunning.length === 0 || missing?.isNetworkMissing || missing?.isNetworkHolderMissing) return [];
   const exitedIds = await findStoppedNodeIds(monitor, listedAsRunning, signal);
   return listedAsRunning.filter((id) => !exitedIds.includes(id));
 }
@@ -98,7 +102,7 @@ function nodesToChange(
   action: NodeActionName,
   selectors: readonly string[],
 ): NodeSnapshot[] {
-  const removedNodes = action === 'stop' || action === 'unpause' ? (topology.missing?.nodes ?? []) : [];
+  const removedNodes = action === 'stop' || action === 'unpause' ? (topology.missingParts?.nodes ?? []) : [];
   const otherSelectors = selectors.filter((one) => !removedNodes.some(({ name }) => name === one));
   if (selectors.length > 0 && otherSelectors.length === 0) return [];
   const resolvedSelectors =
@@ -143,15 +147,16 @@ export async function proposeNodeAction(
       await makeTopologyPermanent(app, topology, operation);
       const resumeRemarks =
         action === 'start' ? await resumeLeftoverSentinelPauses(app, topology, operation) : [];
-      const holdRemarks = action === 'start' ? await releaseLeftoverHolds(app, topology, operation) : [];
-      const remarks = [...resumeRemarks, ...holdRemarks].map(({ what }) => what);
+      const promotionBlockRemarks =
+        action === 'start' ? await releaseLeftoverPromotionBlocks(app, topology, operation) : [];
+      const remarks = [...resumeRemarks, ...promotionBlockRemarks].map(({ what }) => what);
       return {
         nodes: [],
         summary: remarks.length > 0 ? text('None of these nodes is stopped.') : summary,
         remarks: [...remarks, ...(await sentinelTiltRemarksAfter(app, action, topology.nodes))],
       };
     };
-    return { title: summary, remarks: [], lines: [], run };
+    return { title: summary, remarks: [], stepLines: [], run };
   }
   const runningUnresponsiveIds =
     action === 'start' ? await findRunningUnresponsiveIds(app, topology, nodes, signal) : [];
@@ -188,7 +193,7 @@ export async function proposeActionOnNodes(
   return {
     title: progressTitle,
     remarks: warnings,
-    lines: [],
+    stepLines: [],
     async run(operation) {
       const remarks = await runNodeAction(app, action, selectedNodes, operation, options);
       const tiltMessages = await sentinelTiltRemarksAfter(app, action, nodes);

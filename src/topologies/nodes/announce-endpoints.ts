@@ -7,7 +7,7 @@ import { userActionTitle } from '../../core/model/user-actions';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { createNodeHandles, type NodeHandle } from './node-handle';
-import type { Work } from './task';
+import type { OperationScope } from './operation-scope';
 import { ConditionNotMet, waitUntil } from './wait';
 
 /** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. */
@@ -24,17 +24,17 @@ const GOSSIP_TIMEOUT_MS = 30_000;
  * @throws Failure naming the node that rejected the setting or did not learn of it; Cancelled
  */
 export async function setAnnouncedEndpoints(
-  { monitor, operation }: Work<RedisServerAccess>,
+  { monitor, operation }: OperationScope<RedisServerAccess>,
   topologyId: string,
   location: ClientLocation,
 ): Promise<string[]> {
-  const topology = await monitor.query(topologyId);
+  const topology = await monitor.queryNodesOrThrow(topologyId);
   assertCanAnnounce(topology, location);
   const nodes = await createNodeHandles(monitor, topology);
   const settings = SETTINGS_BY_LOCATION[location];
   const previousSettings = await Promise.all(nodes.map(readAnnounceSettings));
   try {
-    operation.step(text('Configuring the endpoints that {0} nodes announce', nodes.length));
+    operation.reportStep(text('Configuring the endpoints that {0} nodes announce', nodes.length));
     const isSavedByNode = await Promise.all(nodes.map((node) => applyAnnounceSettings(node, settings)));
     await waitUntil(
       text('waiting for every node of {0} to announce the new endpoints', topology.name),
@@ -44,11 +44,11 @@ export async function setAnnouncedEndpoints(
           ? true
           : new ConditionNotMet('not every node knows it yet');
       },
-      { signal: operation.signal, timeoutMs: GOSSIP_TIMEOUT_MS, everyMs: 200 },
+      { signal: operation.signal, timeoutMs: GOSSIP_TIMEOUT_MS, pollIntervalMs: 200 },
     );
     return nodes.filter((_, i) => !isSavedByNode[i]).map(({ name }) => name);
   } catch (error) {
-    operation.step(text('Restoring the previous endpoints'));
+    operation.reportStep(text('Restoring the previous endpoints'));
     const restorePromises = nodes.map((node, i) =>
       applyAnnounceSettings(node, previousSettings[i] ?? SETTINGS_BY_LOCATION.containers),
     );
@@ -85,7 +85,7 @@ function assertCanAnnounce(topology: TopologySnapshot, location: ClientLocation)
             : MAP_ADDRESSES_ADVICE,
       },
     );
-  const unresponsiveNode = topology.nodes.find((node) => node.answer.kind !== 'data');
+  const unresponsiveNode = topology.nodes.find((node) => node.pollResult.kind !== 'data');
   if (unresponsiveNode)
     throw new Failure(
       text('{0} is not responding, but this operation has to reconfigure every node', unresponsiveNode.name),
@@ -104,7 +104,7 @@ function assertCanAnnounce(topology: TopologySnapshot, location: ClientLocation)
 }
 
 async function readAnnounceSettings(node: NodeHandle): Promise<AnnounceSettings> {
-  const replies = await node.connection.batch([
+  const replies = await node.connection.runAllSettled([
     ['CONFIG', 'GET', 'cluster-announce-hostname'],
     ['CONFIG', 'GET', 'cluster-preferred-endpoint-type'],
   ]);
@@ -133,7 +133,7 @@ async function applyAnnounceSettings(
   { name, connection }: NodeHandle,
   settings: AnnounceSettings,
 ): Promise<boolean> {
-  const replies = await connection.batch(commandsForSettings(settings));
+  const replies = await connection.runAllSettled(commandsForSettings(settings));
   const refusal = replies.find((reply) => reply instanceof ServerError);
   if (!(refusal instanceof ServerError)) return true;
   if (refusal === replies.at(-1) && NO_CONFIG_FILE_PATTERN.test(refusal.message)) return false;
@@ -147,7 +147,8 @@ const NO_CONFIG_FILE_PATTERN = /without a config file/i;
 function allNodesAnnounce(topology: TopologySnapshot, hostname: string): boolean {
   if (announcedClientLocation(topology) === undefined) return false;
   return topology.nodes.every(
-    ({ answer }) =>
-      answer.kind === 'data' && answer.cluster?.peers.every((peer) => (peer.hostname ?? '') === hostname),
+    ({ pollResult }) =>
+      pollResult.kind === 'data' &&
+      pollResult.cluster?.peers.every((peer) => (peer.hostname ?? '') === hostname),
   );
 }

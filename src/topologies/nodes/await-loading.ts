@@ -1,11 +1,11 @@
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { type GuardedTopologyAction, loadingMasters } from '../../core/model/conditions';
 import { joinNames } from '../../core/model/node-names';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
-import type { Task } from './task';
+import type { TopologyOperationScope } from './operation-scope';
 import { ConditionNotMet, waitUntil } from './wait';
 import { waitForSlowNodes } from './wait-for-slow-nodes';
 
@@ -50,7 +50,7 @@ const hasLostMaster = (topology: TopologySnapshot): boolean =>
  * @throws Failure, Cancelled
  */
 export async function waitForNodesToLoad(
-  { monitor, topology, operation: { signal, step } }: Task<TopologyReader>,
+  { monitor, topology, operation: { signal, reportStep: step } }: TopologyOperationScope<TopologyReader>,
   loadingNodes: readonly NodeSnapshot[],
 ): Promise<TopologySnapshot> {
   if (loadingNodes.length === 0) return topology;
@@ -61,13 +61,19 @@ export async function waitForNodesToLoad(
     const currentTopology = await waitForSlowNodes(monitor, topology.id, signal);
     const nodes = currentTopology.nodes.filter(({ id }) => loadingNodes.some((one) => one.id === id));
     const replicaStates = nodes.map(replicationOf).filter((facts) => facts?.role === 'replica');
-    const loadingAnswer = nodes.find(isLoadingData)?.answer;
-    if (loadingAnswer || replicaStates.some(({ syncInProgress }) => syncInProgress))
+    const loadingPollResult = nodes.find(isLoadingData)?.pollResult;
+    if (loadingPollResult || replicaStates.some(({ syncInProgress }) => syncInProgress))
       lastBusyAt = performance.now();
-    if (loadingAnswer?.kind === 'unreachable') return new ConditionNotMet(loadingAnswer.cause);
+    if (loadingPollResult?.kind === 'unreachable') return new ConditionNotMet(loadingPollResult.cause);
     const isConnectingToMaster =
-      replicaStates.some(({ link }) => link === 'down') && performance.now() - lastBusyAt < LINK_GRACE_MS;
+      replicaStates.some(({ linkStatus: link }) => link === 'down') &&
+      performance.now() - lastBusyAt < LINK_GRACE_MS;
     return isConnectingToMaster ? new ConditionNotMet('master_link_status:down') : currentTopology;
   };
-  return waitUntil(what, check, { signal, step, timeoutMs: LOADING_TIMEOUT_MS, everyMs: 200 });
+  return waitUntil(what, check, {
+    signal,
+    reportStep: step,
+    timeoutMs: LOADING_TIMEOUT_MS,
+    pollIntervalMs: 200,
+  });
 }

@@ -43,7 +43,7 @@ exit 127
  * The command that opens redis-cli in a node's container, connected to the node; in a cluster it follows redirections.
  */
 export function interactiveRedisCliCommand(
-  { port, intended, container }: NodeSnapshot,
+  { port, intendedRole: intended, container }: NodeSnapshot,
   isCluster: boolean,
 ): string[] {
   const file = intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf';

@@ -40,7 +40,7 @@ export async function tryInDatabase(
   commands: readonly RedisCommand[],
   timeoutMs = BULK_TIMEOUT_MS,
 ): Promise<(BytesReply | ServerError)[]> {
-  const [selectReply, ...replies] = await connection.batchBytes(
+  const [selectReply, ...replies] = await connection.runAllSettledAsBytes(
     [['SELECT', String(db)], ...commands],
     timeoutMs,
   );
@@ -90,7 +90,7 @@ export async function runIfSupported(server: ConnectedServer, command: RedisComm
 export const sendAllOrThrow = (
   { connection }: ConnectedServer,
   commands: readonly (readonly string[])[],
-): Promise<RedisReply[]> => connection.runAll(commands, timeLimits.stalledReply);
+): Promise<RedisReply[]> => connection.runAllOrThrow(commands, timeLimits.stalledReply);
 
 export const replyItems = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
   Array.isArray(reply) ? reply : [];
@@ -112,7 +112,7 @@ export async function queryConfigValue(
   { connection }: ConnectedServer,
   name: string,
 ): Promise<string | undefined> {
-  const [reply] = await connection.batch([['CONFIG', 'GET', name]], timeLimits.slowReply);
+  const [reply] = await connection.runAllSettled([['CONFIG', 'GET', name]], timeLimits.slowReply);
   return Array.isArray(reply) && typeof reply[1] === 'string' ? reply[1] : undefined;
 }
 

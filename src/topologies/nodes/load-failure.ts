@@ -7,7 +7,7 @@ const MALFORMED_RDB_MESSAGE = /Duplicated key found|Unknown (RDB (string )?|leng
 const RDB_TOO_NEW_MESSAGE = /can't handle RDB format|foreign RDB/i;
 
 /** Whether a server has rejected bytes that it has read, so that nothing after them could make a snapshot load. */
-export const hasRejectedSnapshot = (output: string): boolean =>
+export const hasRejectedRdb = (output: string): boolean =>
   MALFORMED_RDB_MESSAGE.test(output) || RDB_TOO_NEW_MESSAGE.test(output);
 
 /**
@@ -80,7 +80,7 @@ export function findStartupError(output: string): string | undefined {
 const CRASH_REPORT = /BUG REPORT (START|END)|Preparing to test memory region/;
 
 /** Explains from a server's last output why it exited instead of loading a snapshot. */
-export function snapshotLoadFailure(snapshotName: string, image: string, output: string): Failure {
+export function rdbLoadFailure(snapshotName: string, image: string, output: string): Failure {
   const lines = parseServerLog(output).map(({ message }) => message);
   const what = text('The data of {0} could not be loaded by the image {1}', snapshotName, image);
   for (const [pattern, next] of LOAD_ERROR_ADVICE) {

@@ -2,7 +2,7 @@
 
 import { clusterPeersOf, clusterViewOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { allSentinelViews } from '../../core/model/health/node-health';
-import { FAILOVER_HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
+import { PROMOTION_BLOCK_VALUES, type PromotionBlock } from '../../core/model/observed/promotion-block';
 import { majorityChoice } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, masterInSentinelView } from '../../core/model/topology';
@@ -11,7 +11,7 @@ import { findFailingOverSentinel, shardOfNode } from './shard-roles';
 /** The master of a node's shard, if it responds and nobody is about to replace it. */
 export function undisputedMasterOf(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
   const master = shardOfNode(topology, node.id)?.master;
-  if (master?.answer.kind !== 'data' || master.answer.server.loading) return undefined;
+  if (master?.pollResult.kind !== 'data' || master.pollResult.server.isLoading) return undefined;
   if (findFailingOverSentinel(topology) !== undefined) return undefined;
   const isDisputed = allSentinelViews(topology).some(
     ({ view }) =>
@@ -45,19 +45,22 @@ export function failureDetectionMs(topology: TopologySnapshot): number | undefin
 }
 
 /** Whether a node's last answer shows that it still has the value of a hold. */
-export function isHoldInEffect({ setting, masterName }: Hold, node: NodeSnapshot): boolean {
-  const { answer } = node;
-  if (answer.kind === 'sentinel')
-    return answer.views.some(
-      (v) => v.masterName === masterName && String(v.downAfterMs) === FAILOVER_HOLD_VALUES[setting],
+export function isPromotionBlockInEffect(
+  { setting, masterName }: PromotionBlock,
+  node: NodeSnapshot,
+): boolean {
+  const { pollResult } = node;
+  if (pollResult.kind === 'sentinel')
+    return pollResult.masterViews.some(
+      (v) => v.masterName === masterName && String(v.downAfterMs) === PROMOTION_BLOCK_VALUES[setting],
     );
-  if (answer.kind !== 'data') return false;
+  if (pollResult.kind !== 'data') return false;
   if (setting === 'cluster-replica-no-failover')
     return myselfEntryOf(node)?.flags.includes('nofailover') === true;
-  return answer.replication.role === 'replica' && answer.replication.priority === 0;
+  return pollResult.replication.role === 'replica' && pollResult.replication.priority === 0;
 }
 
 /** The node that most responding sentinels take for the master, whether it responds or not. */
-export function masterNamedBySentinels(topology: TopologySnapshot): NodeSnapshot | undefined {
+export function masterReportedBySentinels(topology: TopologySnapshot): NodeSnapshot | undefined {
   return majorityChoice(allSentinelViews(topology).map(({ view }) => masterInSentinelView(view, topology)));
 }

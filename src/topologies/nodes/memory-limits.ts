@@ -7,11 +7,11 @@ export interface ServerMemory {
    * The memory that the server compares with its limit: without most replication and AOF buffers (evict.c,
    * getMaxmemoryState).
    */
-  readonly used: number;
+  readonly usedBytes: number;
   /** The memory that keys take, with the tables that hold them. */
   readonly data: number;
   /** `maxmemory`; 0: no limit. */
-  readonly limit: number;
+  readonly maxmemoryBytes: number;
   readonly evictionPolicy: string;
   readonly evictedKeys: number;
   /** How much the replication backlog can still grow. Incoming data fills it, and it counts against the limit. */
@@ -36,9 +36,9 @@ export function parseServerMemory(info: ReadonlyMap<string, string>): ServerMemo
   const readNumber = (field: string): number => Number(info.get(field)) || 0;
   const overhead = OVERHEAD_FIELDS.reduce((sum, field) => sum + readNumber(field), 0);
   return {
-    used: Math.max(0, readNumber('used_memory') - readNumber('mem_not_counted_for_evict')),
+    usedBytes: Math.max(0, readNumber('used_memory') - readNumber('mem_not_counted_for_evict')),
     data: Math.max(0, readNumber('used_memory') - overhead),
-    limit: readNumber('maxmemory'),
+    maxmemoryBytes: readNumber('maxmemory'),
     evictionPolicy: info.get('maxmemory_policy') ?? 'noeviction',
     evictedKeys: readNumber('evicted_keys'),
     databases: [...info.keys()].filter((field) => /^db\d+$/.test(field)),
@@ -53,16 +53,18 @@ const LIMIT_TOLERANCE_RATIO = 0.1;
 
 /** Whether a server has a limit that is no lower than another's, and does the same when it reaches it. */
 export const hasCompatibleMaxmemory = (memory: ServerMemory, reference: ServerMemory): boolean =>
-  reference.limit > 0 &&
-  memory.limit >= reference.limit &&
+  reference.maxmemoryBytes > 0 &&
+  memory.maxmemoryBytes >= reference.maxmemoryBytes &&
   memory.evictionPolicy === reference.evictionPolicy;
 
 /** A replica needs about this much more than its master: its own backlog and buffers. In bytes. */
 const REPLICA_OVERHEAD_BYTES = 2 ** 20;
 
 /** Whether a replica holds no more than a master with its limit can have held. */
-export const fitsMaxmemoryWithReplicaOverhead = ({ used, limit }: ServerMemory): boolean =>
-  used <= limit * (1 + LIMIT_TOLERANCE_RATIO) + REPLICA_OVERHEAD_BYTES;
+export const fitsMaxmemoryWithReplicaOverhead = ({
+  usedBytes: used,
+  maxmemoryBytes: limit,
+}: ServerMemory): boolean => used <= limit * (1 + LIMIT_TOLERANCE_RATIO) + REPLICA_OVERHEAD_BYTES;
 
 /**
  * Whether nodes are parts of one cache that is full, which is its normal state: whatever is added to it displaces other
@@ -71,7 +73,9 @@ export const fitsMaxmemoryWithReplicaOverhead = ({ used, limit }: ServerMemory):
 export const isFullCache = (target: ServerMemory, sources: readonly ServerMemory[]): boolean =>
   target.evictionPolicy !== 'noeviction' &&
   sources.every((source) => hasCompatibleMaxmemory(target, source)) &&
-  [target, ...sources].some(({ used, limit }) => used >= limit * (1 - LIMIT_TOLERANCE_RATIO));
+  [target, ...sources].some(
+    ({ usedBytes: used, maxmemoryBytes: limit }) => used >= limit * (1 - LIMIT_TOLERANCE_RATIO),
+  );
 
 /** Sizes are estimates, and hash tables grow in steps, so this share of the incoming data has to stay free. */
 const SAFETY_MARGIN_RATIO = 0.05;
@@ -90,15 +94,16 @@ export function describeMemoryShortage(
   incomingBytes: number,
   freedBytes = 0,
 ): Text | undefined {
-  const used = Math.max(0, memory.used - freedBytes);
+  const used = Math.max(0, memory.usedBytes - freedBytes);
   const neededBytes = bytesNeededFor(incomingBytes, memory);
-  if (memory.limit === 0 || neededBytes === 0 || used + neededBytes <= memory.limit) return undefined;
+  if (memory.maxmemoryBytes === 0 || neededBytes === 0 || used + neededBytes <= memory.maxmemoryBytes)
+    return undefined;
   return text(
     '{0} does not have enough memory for about {1} of data: it already uses {2}, and its maxmemory is {3}. {4}',
     name,
     formatBytes(neededBytes),
     formatBytes(used),
-    formatBytes(memory.limit),
+    formatBytes(memory.maxmemoryBytes),
     describeMaxmemoryBehavior(memory),
   );
 }
@@ -124,12 +129,12 @@ export function describeContainerMemoryShortage(
   limit: number,
 ): Text | undefined {
   const neededBytes = bytesNeededFor(incomingBytes, memory);
-  if (limit === 0 || neededBytes === 0 || memory.used + neededBytes <= limit) return undefined;
+  if (limit === 0 || neededBytes === 0 || memory.usedBytes + neededBytes <= limit) return undefined;
   return text(
     '{0} does not have enough memory for about {1} of data: it already uses {2}, and its container is limited to {3}. The server could be killed.',
     name,
     formatBytes(neededBytes),
-    formatBytes(memory.used),
+    formatBytes(memory.usedBytes),
     formatBytes(limit),
   );
 }
@@ -140,7 +145,7 @@ const INFO_REPLY_BYTES = 128 * 1024;
 /** Says that a master is beyond its limit after it has evicted what it can; undefined if it is not. */
 export function describeOutOfMemory(
   name: string,
-  { used, limit, evictionPolicy }: ServerMemory,
+  { usedBytes: used, maxmemoryBytes: limit, evictionPolicy }: ServerMemory,
 ): Text | undefined {
   const tolerance = evictionPolicy === 'noeviction' ? 0 : INFO_REPLY_BYTES;
   if (limit === 0 || used <= limit + tolerance || evictionPolicy.startsWith('allkeys-')) return undefined;
@@ -172,6 +177,6 @@ export function describeEvictions(name: string, before: ServerMemory, after: Ser
     '{0} evicted {1} keys to stay within its maxmemory of {2}.',
     name,
     formatCount(evicted),
-    formatBytes(after.limit),
+    formatBytes(after.maxmemoryBytes),
   );
 }

@@ -16,7 +16,7 @@ import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { type RedisReply, ServerError } from '../../core/redis/reply';
-import type { Task } from './task';
+import type { TopologyOperationScope } from './operation-scope';
 
 /** A node and its topology, from a recent snapshot. */
 export interface NodeInTopology {
@@ -80,12 +80,12 @@ export function createNodeHandles(
     topology.nodes.map(async (node) => ({
       name: node.name,
       containerId: node.container?.id ?? '',
-      role: node.intended,
+      role: node.intendedRole,
       shard: node.shard,
       machine: node.container?.machine,
       address: hostOf(node) ?? '',
       port: node.port,
-      ...(node.addresses ? { alsoAt: node.addresses } : {}),
+      ...(node.otherAddresses ? { alsoAt: node.otherAddresses } : {}),
       connection: await monitor.connectionTo(node.id),
       readExitReason: () => monitor.readExitReason(node),
     })),
@@ -96,7 +96,7 @@ export function createNodeHandles(
 export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
   return parseClusterViewReplies(
     node,
-    await node.connection.batch([
+    await node.connection.runAllSettled([
       ['CLUSTER', 'NODES'],
       ['CLUSTER', 'INFO'],
     ]),
@@ -151,9 +151,9 @@ export interface FailoverNode extends NodeHandle {
 
 /** Returns a function that resolves the node references of a plan. @throws Failure when a node no longer exists */
 export async function createFailoverNodeResolver(
-  task: Task<RedisServerAccess>,
+  scope: TopologyOperationScope<RedisServerAccess>,
 ): Promise<(ref: NodeRef) => FailoverNode> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const nodes = await createNodeHandles(monitor, topology);
   const handlesById = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
   return (ref) => {
@@ -161,14 +161,14 @@ export async function createFailoverNodeResolver(
     if (!node) throw new Failure(text('Node {0} no longer exists.', ref.name));
     const sendUnderLock: FailoverNode['sendUnderLock'] = async (commands, timeoutMs) => {
       await operation.assertLockHeld?.();
-      return node.connection.batch(commands, timeoutMs);
+      return node.connection.runAllSettled(commands, timeoutMs);
     };
     return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], ref, sendUnderLock };
   };
 }
 
 /** A node that is being removed: how its peers know it, and what it leaves behind on the engine. */
-export interface RemovedNode {
+export interface NodeBeingRemoved {
   readonly name: string;
   readonly role: IntendedRole;
   readonly ip: string | undefined;
@@ -177,9 +177,9 @@ export interface RemovedNode {
   readonly volume: string | undefined;
 }
 
-export const toRemovedNode = (node: NodeSnapshot | JoiningNode): RemovedNode => ({
+export const toNodeBeingRemoved = (node: NodeSnapshot | JoiningNode): NodeBeingRemoved => ({
   name: node.name,
-  role: node.intended,
+  role: node.intendedRole,
   ip: hostOf(node),
   port: node.port,
   containerId: requireContainer(node).id,
@@ -190,7 +190,7 @@ export const toRemovedNode = (node: NodeSnapshot | JoiningNode): RemovedNode => 
 export async function respondingNodeHandles(
   monitor: RedisServerAccess,
   topology: TopologySnapshot,
-  nodesBeingRemoved: readonly RemovedNode[] = [],
+  nodesBeingRemoved: readonly NodeBeingRemoved[] = [],
 ): Promise<NodeHandle[]> {
   const removedIds = new Set(nodesBeingRemoved.map((removedNode) => removedNode.containerId));
   const nodes = topology.nodes.filter(
@@ -224,7 +224,7 @@ export async function readSentinelView(
     subcommand,
     masterName,
   ]);
-  const [master, replicas, sentinels] = await connection.batch(commands);
+  const [master, replicas, sentinels] = await connection.runAllSettled(commands);
   for (const reply of [master, replicas]) if (reply instanceof ServerError) throw reply;
   return parseSentinelView(flatReplyToMap(master) ?? new Map(), replicas, sentinels, '');
 }

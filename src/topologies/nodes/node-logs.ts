@@ -65,7 +65,7 @@ export async function loadPasswordsForMasking(
   for (const { id, name } of nodes)
     await monitor
       .targetTo(id)
-      ?.login?.()
+      ?.readLogin?.()
       .catch(warnOnError(monitor.log, `the password of ${name} cannot be masked`, isFailure));
 }
 

@@ -1,6 +1,6 @@
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { debugOnError } from '../../core/model/failure';
-import type { Hold } from '../../core/model/observed/hold';
+import type { PromotionBlock } from '../../core/model/observed/promotion-block';
 import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -31,9 +31,9 @@ export async function hasNodeReachedPosition(
 }
 
 /** The value that a server has now for the setting of a hold. @throws NoRoute, NoReply, ServerError */
-export async function readHoldSetting(
+export async function readPromotionBlockSetting(
   connection: NodeConnection,
-  { setting, masterName }: Pick<Hold, 'setting' | 'masterName'>,
+  { setting, masterName }: Pick<PromotionBlock, 'setting' | 'masterName'>,
 ): Promise<string> {
   const command = masterName === undefined ? ['CONFIG', 'GET', setting] : ['SENTINEL', 'MASTER', masterName];
   const value = flatReplyToMap(await connection.run(command))?.get(setting);

@@ -37,8 +37,10 @@ export const CLIENT_UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
  * How writes can be held on a server: with CLIENT PAUSE WRITE from Redis 6.2 on, by refusing them on older ones;
  * undefined if neither works.
  */
-export function writePauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): WritePauseMethod | undefined {
-  if (answer.kind !== 'data') return undefined;
-  if (serverSupports(answer.server, 'clientPauseWrite')) return 'pause';
-  return serverSupports(answer.server, 'replicaTerminology') ? 'refuse' : undefined;
+export function writePauseMethodOf({
+  pollResult,
+}: Pick<NodeSnapshot, 'pollResult'>): WritePauseMethod | undefined {
+  if (pollResult.kind !== 'data') return undefined;
+  if (serverSupports(pollResult.server, 'clientPauseWrite')) return 'pause';
+  return serverSupports(pollResult.server, 'replicaTerminology') ? 'refuse' : undefined;
 }

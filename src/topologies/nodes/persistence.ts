@@ -11,7 +11,7 @@ import type { NodeInTopology } from './node-handle';
 
 /** The files that a server writes to disk while it runs. */
 interface ActivePersistence {
-  readonly appendOnlyFile: boolean;
+  readonly writesAof: boolean;
   /** Such a server also saves a snapshot when it is stopped. */
   readonly writesRdb: boolean;
 }
@@ -28,7 +28,10 @@ export async function readPersistence(
 ): Promise<Persistence> {
   const specPersistence = topology.spec?.persistence;
   if (!node.container) return specPersistence ?? 'none';
-  const { persistence, dataFolder } = await readServerStartup(await monitor.connect(), node.container.id);
+  const { persistence, dataFolderRisk: dataFolder } = await readServerStartup(
+    await monitor.connect(),
+    node.container.id,
+  );
   if (dataFolder === 'tmpfs') return 'none';
   const startupPersistence = persistence ?? specPersistence;
   const activePersistence =
@@ -46,9 +49,7 @@ function lastKnownPersistence(
   startupPersistence: Persistence | undefined,
 ): ActivePersistence | undefined {
   const writesAof = container && monitor.hadAppendOnlyFile(container.id);
-  return writesAof === undefined
-    ? undefined
-    : { appendOnlyFile: writesAof, writesRdb: startupPersistence === 'rdb' };
+  return writesAof === undefined ? undefined : { writesAof, writesRdb: startupPersistence === 'rdb' };
 }
 
 /**
@@ -61,7 +62,7 @@ export function persistenceAfterRestart(
   startupPersistence: Persistence | undefined,
 ): Persistence {
   if (!activePersistence) return startupPersistence ?? 'none';
-  if (activePersistence.appendOnlyFile && (startupPersistence ?? 'aof') === 'aof') return 'aof';
+  if (activePersistence.writesAof && (startupPersistence ?? 'aof') === 'aof') return 'aof';
   return activePersistence.writesRdb && startupPersistence !== 'aof' ? 'rdb' : 'none';
 }
 
@@ -72,7 +73,7 @@ async function readActivePersistence(
 ): Promise<ActivePersistence | undefined> {
   try {
     const connection = await monitor.connectionTo(id);
-    const replies = await connection.batch(
+    const replies = await connection.runAllSettled(
       [...['appendonly', 'save'].map((setting) => ['CONFIG', 'GET', setting]), ['INFO', 'persistence']],
       timeLimits.poll,
     );
@@ -80,7 +81,7 @@ async function readActivePersistence(
     const save = flatReplyToMap(replies[1])?.get('save');
     if (appendOnly === undefined || save === undefined) return undefined;
     const isAofFailing = hasAofWriteError(parseInfo(String(replies[2])));
-    return { appendOnlyFile: appendOnly === 'yes' && !isAofFailing, writesRdb: save !== '' };
+    return { writesAof: appendOnly === 'yes' && !isAofFailing, writesRdb: save !== '' };
   } catch (error) {
     monitor.log.debug(`${name} does not tell how it keeps its data: ${errorMessage(error)}`);
     return undefined;

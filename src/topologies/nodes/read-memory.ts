@@ -20,7 +20,11 @@ const EVICTION_TIMEOUT_MS = 5000;
 export async function readMemoryAfterEviction(connection: NodeConnection): Promise<ServerMemory> {
   const deadline = performance.now() + EVICTION_TIMEOUT_MS;
   let memory = await readServerMemory(connection);
-  while (memory.limit > 0 && memory.used > memory.limit && performance.now() < deadline) {
+  while (
+    memory.maxmemoryBytes > 0 &&
+    memory.usedBytes > memory.maxmemoryBytes &&
+    performance.now() < deadline
+  ) {
     const { evictedKeys } = memory;
     await cancelableDelay(50);
     memory = await readServerMemory(connection);

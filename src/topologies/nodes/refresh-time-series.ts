@@ -7,7 +7,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { isLoadingError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { isServerRequestError } from './server-errors';
-import { ConditionNotMet, settleAll, waitUntil, waitWithProgress } from './wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil, waitWithProgress } from './wait';
 
 /** Nodes usually exchange pings within a few seconds. */
 const GOSSIP_TIMEOUT_MS = 15_000;
@@ -29,7 +29,7 @@ export async function refreshTimeSeriesClusterMap(
   if (topology?.shape !== 'cluster' || topology.origin !== 'created') return;
   // The nodes' last answers are no guide here: a node that has just started has not been polled yet.
   const runningNodes = topology.nodes.filter((node) => node.container?.state === 'running');
-  await settleAll(
+  await awaitAllThenThrow(
     runningNodes.map(async ({ id, name }) => {
       const refresh = async (reportCause?: (cause: string) => void): Promise<void> => {
         for (;;)
@@ -46,7 +46,7 @@ export async function refreshTimeSeriesClusterMap(
           }
       };
       await (startOperation
-        ? waitWithProgress(startOperation.step, text('Waiting for {0} to respond', name), refresh)
+        ? waitWithProgress(startOperation.reportStep, text('Waiting for {0} to respond', name), refresh)
         : refresh());
     }),
   );
@@ -72,6 +72,6 @@ export async function refreshTimeSeriesClusterMapOn(connection: NodeConnection):
   await waitUntil(text('{0}', 'TIMESERIES.REFRESHCLUSTER'), refresh, {
     signal: NEVER_ABORTED,
     timeoutMs: GOSSIP_TIMEOUT_MS,
-    everyMs: 200,
+    pollIntervalMs: 200,
   });
 }

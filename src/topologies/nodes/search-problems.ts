@@ -35,7 +35,7 @@ export async function findClusterSearchProblems(
     mastersWithSlots.map(async (node): Promise<MasterSearchState[]> => {
       try {
         const connection = await monitor.connectionTo(node.id);
-        const [modules] = await connection.batch([['MODULE', 'LIST']]);
+        const [modules] = await connection.runAllSettled([['MODULE', 'LIST']]);
         const version = searchVersionIn(modules) ?? 0;
         if (version < CLUSTER_SEARCH_VERSION) return [];
         const reply = await connection.run(['FT._LIST']);

@@ -1,11 +1,11 @@
 import { causeOptionsOf, errorMessage, Failure, isFailure } from '../../core/model/failure';
 import type { Text } from '../../core/model/text';
-import { NoRoute } from '../../core/redis/dial';
-import { NoReply, ServerError } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { NoReplyError, ServerError } from '../../core/redis/reply';
 
 /** Whether a server could not be reached, did not reply, or refused a command. */
-export const isServerRequestError = (error: unknown): error is NoRoute | NoReply | ServerError =>
-  error instanceof NoRoute || error instanceof NoReply || error instanceof ServerError;
+export const isServerRequestError = (error: unknown): error is NoRouteError | NoReplyError | ServerError =>
+  error instanceof NoRouteError || error instanceof NoReplyError || error instanceof ServerError;
 
 /** Whether an error is neither a cancellation nor a defect. */
 export const isExpectedError = (error: unknown): boolean => isFailure(error) || isServerRequestError(error);
@@ -16,7 +16,7 @@ export const isExpectedError = (error: unknown): boolean => isFailure(error) || 
  */
 export function wrapServerError(what: Text, error: unknown): unknown {
   if (!isServerRequestError(error)) return error;
-  const nodePrefix = error instanceof NoReply && error.node ? `${error.node}: ` : '';
+  const nodePrefix = error instanceof NoReplyError && error.node ? `${error.node}: ` : '';
   return new Failure(what, {
     why: nodePrefix + errorMessage(error),
     remedies: ['retry', 'showLog'],

@@ -26,7 +26,7 @@ export async function readServerSettings(
   connection: NodeConnection,
   kind: ServerKind = 'data',
 ): Promise<ServerSettings> {
-  const [config, users] = await connection.batch([
+  const [config, users] = await connection.runAllSettled([
     [...CONFIG_COMMAND[kind], 'GET', '*'],
     ['ACL', 'LIST'],
   ]);
@@ -39,9 +39,9 @@ export async function readServerSettings(
 
 /** Names of settings, and `user NAME` or `role NAME` for ACL entries. */
 interface AppliedSettings {
-  readonly changed: readonly string[];
+  readonly changedNames: readonly string[];
   /** The settings that still differ, with the server's error. */
-  readonly refused: readonly { readonly name: string; readonly why: string }[];
+  readonly rejectedSettings: readonly { readonly name: string; readonly why: string }[];
 }
 
 /**
@@ -67,13 +67,13 @@ export async function applyServerSettings(
     return commands;
   };
   const commands = await readPendingCommands();
-  if (commands.size === 0) return { changed: [], refused: [] };
+  if (commands.size === 0) return { changedNames: [], rejectedSettings: [] };
   const names = [...commands.keys()];
-  const replies = await connection.batch([...commands.values()], timeLimits.stalledReply);
+  const replies = await connection.runAllSettled([...commands.values()], timeLimits.stalledReply);
   const remainingCommands = await readPendingCommands();
   return {
-    changed: names.filter((name) => !remainingCommands.has(name)),
-    refused: [...remainingCommands.keys()].map((name) => {
+    changedNames: names.filter((name) => !remainingCommands.has(name)),
+    rejectedSettings: [...remainingCommands.keys()].map((name) => {
       const reply = replies[names.indexOf(name)];
       return { name, why: reply instanceof ServerError ? reply.message : 'the server reports another value' };
     }),

@@ -1,6 +1,6 @@
-import { seesAllDataNodesDown } from '../../core/model/answers/peer-reports';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { isRunningAndConnected } from '../../core/model/node-presence';
+import { seesAllDataNodesDown } from '../../core/model/poll-results/peer-reports';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import {
   findNodeAt,

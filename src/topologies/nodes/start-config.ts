@@ -21,7 +21,7 @@ import type {
   ServerAndContainerAccess,
 } from '../../core/monitor/monitor-interfaces';
 import { OFFICIAL_ENTRY_POINT } from '../../core/startup/images';
-import { settleAll } from './wait';
+import { awaitAllThenThrow } from './wait';
 
 export interface NodeStartConfig extends ServerStartConfig {
   readonly containerId: string;
@@ -32,8 +32,10 @@ export async function readStartConfigs(
   monitor: ServerAndContainerAccess,
   { nodes }: TopologySnapshot,
 ): Promise<Map<string, NodeStartConfig>> {
-  const reachableNodes = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
-  const results = await settleAll(reachableNodes.map((node) => readStartConfig(monitor, node)));
+  const reachableNodes = nodes
+    .filter(hasContainer)
+    .filter(({ container }) => !container.isMachineUnreachable);
+  const results = await awaitAllThenThrow(reachableNodes.map((node) => readStartConfig(monitor, node)));
   return new Map(
     results.map(({ id, fileLocation, start }) => [
       id,
@@ -54,7 +56,11 @@ async function readStartConfig(
   const engine = await monitor.connect();
   const containerId = node.container.id;
   const { Path, Args, Mounts, HostConfig } = await inspectContainer(engine, containerId);
-  const { configFile, source, isConfiguredByScript } = await readServerStartup(engine, containerId);
+  const {
+    configFile,
+    configSource: source,
+    isConfiguredByScript,
+  } = await readServerStartup(engine, containerId);
   const path = (observedRole(node) ? await readConfigFilePath(monitor, node.id) : configFile) ?? '';
   const file = path ? await readRegularFile(engine, containerId, path) : undefined;
   const [mount] = Mounts.filter(({ Destination }) => isWithinPath(path, Destination)).sort(
@@ -71,9 +77,9 @@ async function readStartConfig(
       containerId,
       path: path || undefined,
       content: file?.content.toString('utf8') ?? '',
-      options: source.options,
+      commandLineConfig: source.optionsAsConfigLines,
       isWritable: isReplaceable && ((file?.mode ?? 0) & 0o222) !== 0,
-      isScripted:
+      mayBeWrittenByScript:
         isConfiguredByScript || (hasEntryPoint && (await entryPointMayWrite(engine, containerId, path))),
     },
   };

@@ -12,13 +12,14 @@ import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys'
  */
 export async function describeUnownedSlotKeyLoss(
   monitor: RedisServerAccess,
-  { id, name, answer }: NodeSnapshot,
+  { id, name, pollResult }: NodeSnapshot,
   occasion: 'start' | 'failover',
 ): Promise<Text[]> {
-  if (answer.kind !== 'data' || !answer.cluster || answer.replication.role !== 'master') return [];
+  if (pollResult.kind !== 'data' || !pollResult.cluster || pollResult.replication.role !== 'master')
+    return [];
   const deletionFeature =
     occasion === 'start' ? 'deletesStrandedKeysOnStart' : 'deletesStrandedKeysOnFailover';
-  if (serverLacks(serverVersionOf(answer.server), deletionFeature)) return [];
+  if (serverLacks(serverVersionOf(pollResult.server), deletionFeature)) return [];
   const stranded = await queryStrandedKeys(await monitor.connectionTo(id));
   if (stranded.kind !== 'found') return [];
   const keyCount = formatCount(stranded.keys);

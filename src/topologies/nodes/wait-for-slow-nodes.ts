@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasSlowNodes } from '../../core/model/answers/slow-nodes';
 import { throwIfCancelled } from '../../core/model/failure';
+import { hasSlowNodes } from '../../core/model/poll-results/slow-nodes';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 
@@ -11,7 +11,7 @@ export async function waitForSlowNodes(
   signal?: AbortSignal,
 ): Promise<TopologySnapshot> {
   for (; ; await sleep(100)) {
-    const topology = await monitor.query(topologyId, { retry: true });
+    const topology = await monitor.queryNodesOrThrow(topologyId, { retry: true });
     if (!hasSlowNodes(topology)) return topology;
     throwIfCancelled(signal);
   }

@@ -12,11 +12,11 @@ interface WaitOptions {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
   /** Polling interval in ms; default 25 */
-  readonly everyMs?: number;
+  readonly pollIntervalMs?: number;
   /** What the user can do after a timeout. */
-  readonly next?: Text;
+  readonly timeoutAdvice?: Text;
   /** If given, a wait that lasts is reported as a step, with what is still missing. */
-  readonly step?: OperationContext['step'];
+  readonly reportStep?: OperationContext['reportStep'];
   /** The text of that step, if what is awaited does not read as one. */
   readonly stepText?: Text;
 }
@@ -29,7 +29,14 @@ interface WaitOptions {
 export async function waitUntil<T>(
   what: Text,
   test: () => Promise<T | ConditionNotMet>,
-  { signal, timeoutMs, everyMs = 25, next, step, stepText = what }: WaitOptions,
+  {
+    signal,
+    timeoutMs,
+    pollIntervalMs: everyMs = 25,
+    timeoutAdvice: next,
+    reportStep: step,
+    stepText = what,
+  }: WaitOptions,
 ): Promise<T> {
   const wait = (reportCause?: (cause: string) => void): Promise<T | ConditionNotMet> => {
     const check = async (): Promise<T | ConditionNotMet> => {
@@ -38,7 +45,11 @@ export async function waitUntil<T>(
       if (result instanceof ConditionNotMet) reportCause?.(result.reason);
       return result;
     };
-    return poll(check, (result) => !(result instanceof ConditionNotMet), { timeoutMs, everyMs, signal });
+    return poll(check, (result) => !(result instanceof ConditionNotMet), {
+      timeoutMs,
+      intervalMs: everyMs,
+      signal,
+    });
   };
   const lastResult = await (step ? waitWithProgress(step, stepText, wait) : wait());
   if (!(lastResult instanceof ConditionNotMet)) return lastResult;
@@ -77,7 +88,7 @@ export async function forEachLimit<T>(
  * Waits until every promise has settled, then throws the first error. Unlike with Promise.all, nothing continues in the
  * background.
  */
-export async function settleAll<T>(promises: Iterable<Promise<T>>): Promise<T[]> {
+export async function awaitAllThenThrow<T>(promises: Iterable<Promise<T>>): Promise<T[]> {
   const results = await Promise.allSettled(promises);
   return results.map((result) => {
     if (result.status === 'rejected') throw result.reason;
@@ -94,7 +105,7 @@ const REPORT_INTERVAL_MS = 2000;
  * @param wait may say what is still missing
  */
 export async function waitWithProgress<T>(
-  step: OperationContext['step'],
+  step: OperationContext['reportStep'],
   what: Text,
   wait: (reportCause: (cause: string) => void) => Promise<T>,
 ): Promise<T> {

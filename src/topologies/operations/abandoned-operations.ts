@@ -1,6 +1,6 @@
 import { removeUnstartedHelpersOfVolume } from '../../core/docker/containers/helper-container';
 import { listBackupVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { isWorkLeaseOf, revokeWorkLeases } from '../../core/locks/work-lease';
+import { isOperationLeaseOf, revokeOperationLeases } from '../../core/locks/operation-lease';
 import { errorMessage } from '../../core/model/failure';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../core/stored/labels';
@@ -18,11 +18,11 @@ export async function cleanUpAbandonedOperations(
   // Volumes are listed before leases. An import takes its lease before it creates its volume,
   // so in the other order, one that has just begun could seem to have no lease, and lose its volume.
   const volumes = await listBackupVolumes(engine);
-  const hasLeaseEnded = await monitor.readWorkEndedCheck(topologyId);
-  await revokeWorkLeases(engine, topologyId, hasLeaseEnded);
+  const hasLeaseEnded = await monitor.readOperationEndedCheck(topologyId);
+  await revokeOperationLeases(engine, topologyId, hasLeaseEnded);
   for (const { name, labels } of volumes) {
     const creatorLease = labels[LABEL.creator] ?? '';
-    if (!isWorkLeaseOf(topologyId, creatorLease) || !hasLeaseEnded(creatorLease)) continue;
+    if (!isOperationLeaseOf(topologyId, creatorLease) || !hasLeaseEnded(creatorLease)) continue;
     try {
       await removeUnstartedHelpersOfVolume(engine, name);
       await removeVolume(engine, name);

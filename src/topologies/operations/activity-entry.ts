@@ -7,7 +7,7 @@ import type { OperationOutcome, OperationRun } from './operation-run';
  * ask for one.
  */
 export async function runAsActivityEntry<T>(
-  { app, topology, options: { progressTitle, entry } }: OperationRun<T>,
+  { app, topology, options: { progressTitle, activityEntry: entry } }: OperationRun<T>,
   action: () => Promise<T>,
 ): Promise<T> {
   if (!entry) return action();

@@ -4,14 +4,14 @@
  */
 
 import type { OperationAnnouncement } from '../../core/locks/announcement';
-import { takeWorkLease } from '../../core/locks/work-lease';
+import { takeOperationLease } from '../../core/locks/operation-lease';
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { cancelableDelay } from '../../core/wait';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { cleanUpAbandonedOperations } from './abandoned-operations';
 import type { OperationRun } from './operation-run';
 
@@ -31,20 +31,20 @@ export function runWithLockMode<O extends OperationContext, T>(
   operation: O,
   action: OperationCallback<O, T>,
 ): Promise<T> {
-  const { exclusive = true } = run.options;
+  const { takesLock: exclusive = true } = run.options;
   if (exclusive === true) return runWithAllLocks(run, operation, action, announcementOf(run));
   if (exclusive === false) return runWithAnnouncementOnly(run, operation, action);
-  const withLock: OperationContext['withLock'] = (step) => waitForTurnAndLock(run, operation, step);
-  return runWithAnnouncementOnly(run, { ...operation, withLock }, action);
+  const withLock: OperationContext['withDeferredLock'] = (step) => waitForTurnAndLock(run, operation, step);
+  return runWithAnnouncementOnly(run, { ...operation, withDeferredLock: withLock }, action);
 }
 
 /** Tells other processes which symptoms the operation causes. Undefined if it declares no effects. */
 function announcementOf({ app, topology, options }: OperationRun): OperationAnnouncement | undefined {
-  const { progressTitle, effects } = options;
+  const { progressTitle, intendedEffects: effects } = options;
   return (
     effects && {
       topology: topology.id,
-      origin: app.monitor.store.runningOperations.origin,
+      origin: app.monitor.store.runningOperations.originId,
       doing: progressTitle,
       effects,
     }
@@ -62,11 +62,11 @@ async function runWithAnnouncementOnly<O, T>(
   const { monitor } = run.app;
   const { id, name } = run.topology;
   // Nodes must also start on a Swarm without managers, which has no leases.
-  const workLease = await monitor
+  const operationLease = await monitor
     .connect()
-    .then((engine) => takeWorkLease(engine, id, monitor.log, undefined, announcement))
+    .then((engine) => takeOperationLease(engine, id, monitor.log, undefined, announcement))
     .catch(warnOnError(monitor.log, `announcing an operation on ${name}`));
-  return action(operation).finally(() => workLease?.release());
+  return action(operation).finally(() => operationLease?.release());
 }
 
 /** Scripts start several nodes side by side, so operations of the same kind take turns. */
@@ -85,7 +85,7 @@ async function waitForTurnAndLock<T>(
         error.blockingOperation?.key === run.options.progressTitle.key;
       if (!isSameKind || performance.now() > deadline) throw error;
     }
-    operation.step(text('Waiting for another operation on {0} to finish', run.topology.name));
+    operation.reportStep(text('Waiting for another operation on {0} to finish', run.topology.name));
     await cancelableDelay(LOCK_RETRY_DELAY_MS, operation.signal);
   }
 }
@@ -97,9 +97,14 @@ function runWithAllLocks<O extends OperationContext, T>(
   action: OperationCallback<O, T>,
   announcement?: OperationAnnouncement,
 ): Promise<T> {
-  if (!operation.withLock) return runWithTopologyLock(run, operation, action, announcement);
-  return operation.withLock((outerOperation) =>
-    runWithTopologyLock(run, { ...operation, ...outerOperation, withLock: undefined }, action, announcement),
+  if (!operation.withDeferredLock) return runWithTopologyLock(run, operation, action, announcement);
+  return operation.withDeferredLock((outerOperation) =>
+    runWithTopologyLock(
+      run,
+      { ...operation, ...outerOperation, withDeferredLock: undefined },
+      action,
+      announcement,
+    ),
   );
 }
 
@@ -123,7 +128,7 @@ function runWithTopologyLock<O extends OperationContext, T>(
 export const runLockedStep = <T>(
   operation: OperationContext,
   step: OperationCallback<OperationContext, T>,
-): Promise<T> => (operation.withLock ? operation.withLock(step) : step(operation));
+): Promise<T> => (operation.withDeferredLock ? operation.withDeferredLock(step) : step(operation));
 
 /** A change that has looked at the topology, and can tell whether it concerns other operations. */
 export interface LockAwareChange<T> {
@@ -142,16 +147,16 @@ export interface LockAwareChange<T> {
  * @throws TopologyBusyFailure if the change needs the lock; what the change throws
  */
 export async function runLockedIfNeeded<T>(
-  { monitor, operation }: Work<TopologyReader>,
+  { monitor, operation }: OperationScope<TopologyReader>,
   prepare: OperationCallback<OperationContext, LockAwareChange<T>>,
 ): Promise<T> {
   const change = await prepare(operation);
-  const { withLock } = operation;
+  const { withDeferredLock: withLock } = operation;
   if (!withLock) return change.run();
   let hasLock = false;
   const prepareAgainAndRun = async (lockedOperation: OperationContext): Promise<T> => {
     hasLock = true;
-    await monitor.relist();
+    await monitor.relistTopologies();
     return (await prepare(lockedOperation)).run();
   };
   try {

@@ -17,14 +17,14 @@ export interface OperationOptions<T> {
    * The operation's intended effects, which views then show under its `progressTitle`. Without them, it explains no
    * symptom.
    */
-  readonly effects?: OperationEffects | undefined;
+  readonly intendedEffects?: OperationEffects | undefined;
   /** For an operation that also returns when it was canceled. */
   readonly hasSucceeded?: (result: T) => boolean;
   /**
    * Whether the topology is locked meanwhile; true by default. False for fault injection, which must be possible at any
    * time, and for operations that only read. With `ifNeeded`, only the steps that ask for it in locks.ts are locked.
    */
-  readonly exclusive?: boolean | 'ifNeeded';
+  readonly takesLock?: boolean | 'ifNeeded';
   /** Set if the operation starts servers, whose modules then lack the settings that they were sent before. */
   readonly startsNodes?: boolean;
   /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
@@ -35,7 +35,7 @@ export interface OperationOptions<T> {
    * The activity entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
    * to the activity itself.
    */
-  readonly entry?: Omit<OperationStart, 'what'> & {
+  readonly activityEntry?: Omit<OperationStart, 'what'> & {
     readonly describeOutcome: (result: T) => OperationOutcome;
   };
 }
@@ -53,5 +53,5 @@ export const latestSnapshot = ({ app, topology }: OperationRun): TopologySnapsho
 
 /** Whether the operation changes the topology. Others only read, or inject a fault. */
 export const operationChangesNodes = ({
-  options: { exclusive = true, startsNodes = false },
+  options: { takesLock: exclusive = true, startsNodes = false },
 }: OperationRun): boolean => exclusive === true || startsNodes;

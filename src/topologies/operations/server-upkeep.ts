@@ -16,7 +16,8 @@ export async function prepareServersForOperation(
   operation: OperationContext,
 ): Promise<string[]> {
   const { app, topology, options } = run;
-  if (options.startsNodes || options.effects?.starts) await addAclUsersToSentinels(app.monitor, topology.id);
+  if (options.startsNodes || options.intendedEffects?.starts)
+    await addAclUsersToSentinels(app.monitor, topology.id);
   await undoAndReportLeftovers(run, operation);
   return latestSnapshot(run)
     .nodes.filter((node) => !isRunningOrPaused(node))
@@ -30,7 +31,7 @@ export async function tidyUpServersAfterOperation(
   previouslyStoppedIds: readonly string[],
 ): Promise<void> {
   const { app, topology, options } = run;
-  if (!operationChangesNodes(run) && !options.entry?.stepActions.includes('unpause')) return;
+  if (!operationChangesNodes(run) && !options.activityEntry?.actionsShownAsSteps.includes('unpause')) return;
   // A node that was paused or down when an earlier operation ended may come back with that one's temporary changes.
   await undoAndReportLeftovers(run, operation, previouslyStoppedIds);
   if (operationChangesNodes(run))

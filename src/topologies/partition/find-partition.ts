@@ -2,7 +2,7 @@
 
 import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
 import { readRegularFile } from '../../core/docker/files/files';
-import { PARTITION_LOOPBACK_IP, readNetworkCut } from '../../core/docker/networks/observed-cut';
+import { PARTITION_LOOPBACK_IP, readPartitionRules } from '../../core/docker/networks/partition-rules';
 import {
   hasPartitionBindInConfig,
   type PartitionedNodeRun,
@@ -17,7 +17,7 @@ import { isRunningOrPaused } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, hostOf, observedRole } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 export interface DetectedPartition {
   readonly record: PartitionRecord;
@@ -29,10 +29,10 @@ export interface DetectedPartition {
 const DEFAULT_BIND = '* -::*';
 
 interface NodeIsolation {
-  readonly run: PartitionedNodeRun;
-  readonly blocked: readonly string[];
+  readonly containerRun: PartitionedNodeRun;
+  readonly blockedAddresses: readonly string[];
   /** The value to restore, if the node is cut off by `bind`. */
-  readonly bind: string | undefined;
+  readonly originalBind: string | undefined;
 }
 
 /** Changes nothing. @returns undefined if there is nothing to heal @throws Failure */
@@ -49,17 +49,21 @@ export async function detectPartition(
     return undefined;
   const [record, isolations] = await Promise.all([
     readPartitionRecord(engine, topology),
-    settleAll(topology.nodes.map((node) => detectNodeIsolation(monitor, engine, topology, node))),
+    awaitAllThenThrow(topology.nodes.map((node) => detectNodeIsolation(monitor, engine, topology, node))),
   ]);
-  const isInRecord = ({ run, blocked, bind }: NodeIsolation): boolean =>
+  const isInRecord = ({
+    containerRun: run,
+    blockedAddresses: blocked,
+    originalBind: bind,
+  }: NodeIsolation): boolean =>
     (record?.nodes ?? []).some(
       ({ id, startedAt }) => id === run.id && (bind !== undefined || startedAt === run.startedAt),
     ) && blocked.every((ip) => record?.blocked.includes(ip));
   const unrecordedIsolations = isolations
-    .filter((cut) => cut !== undefined)
-    .filter((cut) => !isInRecord(cut));
+    .filter((isolation) => isolation !== undefined)
+    .filter((isolation) => !isInRecord(isolation));
   if (unrecordedIsolations.length === 0) return record && { record, isFullyRecorded: true };
-  const cutNodes = unrecordedIsolations.map(({ run }) => run);
+  const partitionedNodes = unrecordedIsolations.map(({ containerRun: run }) => run);
   const respondingNodes = dataNodes(topology).filter(observedRole);
   return {
     isFullyRecorded: false,
@@ -67,20 +71,27 @@ export async function detectPartition(
       // Nobody knows when the cut was made, but it was not before its containers started.
       since:
         record?.since ??
-        Math.max(...cutNodes.map(({ startedAt }) => engine.toLocalTime(Date.parse(startedAt)))),
+        Math.max(...partitionedNodes.map(({ startedAt }) => engine.toLocalTime(Date.parse(startedAt)))),
       nodes: [
-        ...(record?.nodes ?? []).filter(({ id }) => !cutNodes.some((cutNode) => cutNode.id === id)),
-        ...cutNodes,
+        ...(record?.nodes ?? []).filter(
+          ({ id }) => !partitionedNodes.some((partitionedNode) => partitionedNode.id === id),
+        ),
+        ...partitionedNodes,
       ],
       blocked: [
-        ...new Set([...(record?.blocked ?? []), ...unrecordedIsolations.flatMap(({ blocked }) => blocked)]),
+        ...new Set([
+          ...(record?.blocked ?? []),
+          ...unrecordedIsolations.flatMap(({ blockedAddresses: blocked }) => blocked),
+        ]),
       ],
-      bind: record?.bind ?? unrecordedIsolations.find(({ bind }) => bind !== undefined)?.bind,
+      bind:
+        record?.bind ??
+        unrecordedIsolations.find(({ originalBind: bind }) => bind !== undefined)?.originalBind,
       masters: record?.masters ?? [],
       // An interrupted heal may have paused any responding node, and a server does not report whether it is paused.
       paused:
         record?.paused ??
-        (await settleAll(respondingNodes.map((node) => readCurrentContainerRun(engine, node)))),
+        (await awaitAllThenThrow(respondingNodes.map((node) => readCurrentContainerRun(engine, node)))),
     },
   };
 }
@@ -92,27 +103,35 @@ async function detectNodeIsolation(
   { nodes }: TopologySnapshot,
   node: NodeSnapshot,
 ): Promise<NodeIsolation | undefined> {
-  const { container, intended } = node;
+  const { container, intendedRole: intended } = node;
   if (!container) return undefined;
   const warnUnreadable = warnOnError(monitor.log, `looking for a cut on ${node.name}`, isFailure);
   // In a shared network, only `bind` can cut a node off, and never a sentinel.
   if (container.sharedNetwork && intended === 'sentinel') return undefined;
-  const observedCut =
+  const observedRules =
     container.state === 'running'
-      ? await readNetworkCut(engine, container.id, node.port).catch(warnUnreadable)
+      ? await readPartitionRules(engine, container.id, node.port).catch(warnUnreadable)
       : undefined;
   if (!container.sharedNetwork) {
-    const blocked = observedCut?.blocked.filter((ip) => nodes.some((other) => hostOf(other) === ip)) ?? [];
+    const blocked = observedRules?.blocked.filter((ip) => nodes.some((other) => hostOf(other) === ip)) ?? [];
     return blocked.length > 0
-      ? { run: await readCurrentContainerRun(engine, node), blocked, bind: undefined }
+      ? {
+          containerRun: await readCurrentContainerRun(engine, node),
+          blockedAddresses: blocked,
+          originalBind: undefined,
+        }
       : undefined;
   }
-  if (isRunningOrPaused(node) && !observedCut?.usesBind) return undefined;
+  if (isRunningOrPaused(node) && !observedRules?.usesBind) return undefined;
   const conf =
     (await readRegularFile(engine, container.id, DATA_CONF_PATH))?.content.toString('latin1') ?? '';
   if (!isRunningOrPaused(node) && !hasPartitionBindInConfig(conf)) return undefined;
   const savedBind = [...conf.matchAll(/^\s*bind\s+(.+?)\s*$/gim)].at(-1)?.[1];
   const bind =
     savedBind === undefined || savedBind.includes(PARTITION_LOOPBACK_IP) ? DEFAULT_BIND : savedBind;
-  return { run: await readCurrentContainerRun(engine, node), blocked: [], bind };
+  return {
+    containerRun: await readCurrentContainerRun(engine, node),
+    blockedAddresses: [],
+    originalBind: bind,
+  };
 }

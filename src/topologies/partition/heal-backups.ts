@@ -1,10 +1,10 @@
 import type { Engine } from '../../core/docker/engine';
 import { listBackups } from '../../core/docker/volumes/volumes';
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
 import { Failure, NOTHING_CHANGED } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
 import { countUnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -12,7 +12,7 @@ import { masterOf, observedRole, replicationOf } from '../../core/model/topology
 import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import { backUpNode, tryDeleteBackup } from '../backup/create-backup';
 import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
-import type { Task } from '../nodes/task';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { otherNodesInShard } from './plan-heal';
 
 export interface NodeBackup {
@@ -28,7 +28,7 @@ export const replicationIdOf = (node: NodeSnapshot | undefined): string | undefi
  * @throws Failure, Cancelled
  */
 async function successorHasAllData(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   successor: NodeSnapshot,
   node: NodeSnapshot,
 ): Promise<boolean> {
@@ -36,7 +36,7 @@ async function successorHasAllData(
   const reader = new ShardAnalyzer(
     monitor,
     topology,
-    { nodes: [node, successor], namedMasterId: undefined },
+    { nodes: [node, successor], reportedMasterId: undefined },
     operation,
   );
   return reader.mayOverwrite(successor.id, node.id).finally(() => reader.close());
@@ -56,12 +56,12 @@ export class PartitionHealBackups {
 
   /** @param partitionStartedAt in ms since 1970 */
   constructor(
-    private readonly task: Task,
+    private readonly scope: TopologyOperationScope,
     private readonly partitionStartedAt: number,
   ) {}
 
   /** A sentence about each node that could not be backed up. */
-  get failures(): Text[] {
+  get failureRemarks(): Text[] {
     return [...this.#failures.values()];
   }
 
@@ -75,7 +75,7 @@ export class PartitionHealBackups {
    * backup. The servers can add a count to that, unless the new master has restarted.
    */
   lossesIn(topology: TopologySnapshot): DataLoss[] {
-    const at = this.task.monitor.now();
+    const at = this.scope.monitor.now();
     return topology.nodes.flatMap((node): DataLoss[] => {
       // While it loads its copy, a node does not tell whose replica it is.
       const successorId = isLoadingData(node)
@@ -100,17 +100,17 @@ export class PartitionHealBackups {
    * @param successor undefined if any other node of its shard may replace it
    * @throws LossNotAcceptedFailure, Cancelled
    */
-  async save(
+  async backUpIfNeeded(
     topology: TopologySnapshot,
     node: NodeSnapshot,
     successor: NodeSnapshot | undefined,
   ): Promise<void> {
-    const { monitor, operation } = this.task;
+    const { monitor, operation } = this.scope;
     if (successor) this.#successorIds.set(node.id, successor.id);
     if (this.#backups.has(node.id) || this.#failures.has(node.id)) return;
     try {
-      const task = { monitor, topology, operation };
-      const unreplicatedWrites = await readUnreplicatedWrites(task, node, { isPaused: true });
+      const scope = { monitor, topology, operation };
+      const unreplicatedWrites = await readUnreplicatedWrites(scope, node, { isPaused: true });
       const successors = successor ? [successor] : otherNodesInShard(node, topology);
       if (
         unreplicatedWrites &&
@@ -124,7 +124,7 @@ export class PartitionHealBackups {
         successor &&
         countUnreplicatedWrites(unreplicatedWrites, successor.id) === undefined &&
         !unreplicatedWrites?.overflowedBacklog;
-      if (isWriteCountUnknown && (await successorHasAllData(task, successor, node))) {
+      if (isWriteCountUnknown && (await successorHasAllData(scope, successor, node))) {
         this.#identicalNodeIds.push(node.id);
         return;
       }
@@ -143,14 +143,14 @@ export class PartitionHealBackups {
 
   /** A node that a restart or an interrupted heal has reconnected may copy a master at any moment. Refusing then saves nothing. */
   async #hasResynchronized(node: NodeSnapshot): Promise<boolean> {
-    const { monitor, topology } = this.task;
-    const currentNode = (await monitor.query(topology.id, { retry: true })).nodes.find(
+    const { monitor, topology } = this.scope;
+    const currentNode = (await monitor.queryNodesOrThrow(topology.id, { retry: true })).nodes.find(
       ({ id }) => id === node.id,
     );
     const replication = currentNode && replicationOf(currentNode);
     return (
       replication?.role === 'replica' &&
-      replication.link === 'up' &&
+      replication.linkStatus === 'up' &&
       replication.replicationId !== replicationIdOf(node)
     );
   }
@@ -179,7 +179,7 @@ export class PartitionHealBackups {
   }
 
   async #discard(nodes: readonly NodeSnapshot[]): Promise<void> {
-    const { monitor } = this.task;
+    const { monitor } = this.scope;
     for (const { id } of nodes) {
       const entry = this.#backups.get(id);
       if (entry) await tryDeleteBackup(monitor, await monitor.connect(), entry.backup);
@@ -189,7 +189,7 @@ export class PartitionHealBackups {
 
   /** All backups of single nodes since the partition began: also those of an interrupted heal, and of a start. @throws Failure */
   async list(): Promise<NodeBackup[]> {
-    const { monitor, topology } = this.task;
+    const { monitor, topology } = this.scope;
     // The record may be from a machine whose clock is ahead.
     const since = Math.min(
       this.partitionStartedAt,
@@ -205,7 +205,7 @@ export async function listNodeBackupsSince(
   { id }: TopologySnapshot,
   since: number,
 ): Promise<NodeBackup[]> {
-  return (await listBackups(engine)).saved
+  return (await listBackups(engine)).completed
     .filter(({ at, topology }) => topology.id === id && at >= since)
     .toSorted((a, b) => a.at - b.at)
     .flatMap(({ name, shards: [shard] }) =>

@@ -12,12 +12,12 @@ import { userActionTitle } from '../../core/model/user-actions';
 import { describeWriteCount, type WriteCount } from '../../core/model/write-count';
 import { selectNode } from '../../core/select-node';
 import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { assertPartitionPossible, cutOffNodes } from './cut';
+import { assertPartitionPossible, cutOffNodes } from './cut-off-nodes';
 import { detectPartition } from './find-partition';
-import { type DataAtRisk, mastersAtRisk, planHeal } from './plan-heal';
+import { mastersAtRisk, type NodeAtRisk, planHeal } from './plan-heal';
 import { mastersReplaceableInPartition, planPartition } from './plan-partition';
 import { storeDataLosses } from './restarted-masters';
 import {
@@ -46,15 +46,15 @@ export function proposePartition(
   if (isReadOnly(topology)) throw readOnlyFailure();
   const ids = selectors.map((one) => selectNode(topology, one).id);
   const plan = planPartition(topology, ids);
-  const names = joinNames(plan.nodes);
+  const names = joinNames(plan.nodesToCutOff);
   const summary = text('Cut off {0} from the other nodes. Clients still reach both sides.', names);
   const options = {
     progressTitle: text('Cutting off {0}', names),
     // The operation is announced, so that other windows do not take the partition for an interrupted one.
-    effects: {},
-    entry: {
+    intendedEffects: {},
+    activityEntry: {
       nodes: ids,
-      stepActions: [],
+      actionsShownAsSteps: [],
       describeOutcome: () => ({ severity: 'warning' as const, what: summary }),
     },
   };
@@ -69,20 +69,20 @@ export function proposePartition(
         ),
       ),
     ],
-    lines: [
+    stepLines: [
       plan.clientBindAddress === undefined
         ? text('Remove the routes from {0} to {1}', names, joinNames(plan.otherNodes))
         : text('Make {0} stop listening on 127.0.0.1, where the other nodes reach it', names),
     ],
-    check: (operation) => assertPartitionPossible({ monitor: app.monitor, operation }, plan),
+    runPreflightChecks: (operation) => assertPartitionPossible({ monitor: app.monitor, operation }, plan),
     run: (operation) =>
       runOperation(app, topology, options, operation, async (innerOperation) => {
-        const currentTopology = await app.monitor.query(topology.id, { retry: true });
+        const currentTopology = await app.monitor.queryNodesOrThrow(topology.id, { retry: true });
         await cutOffNodes(
           { monitor: app.monitor, operation: innerOperation },
           planPartition(currentTopology, ids),
         );
-        return { nodes: plan.nodes.map(({ name }) => name), summary };
+        return { nodes: plan.nodesToCutOff.map(({ name }) => name), summary };
       }),
   };
 }
@@ -95,7 +95,7 @@ export interface HealOutcome extends PartitionHealResult {
 
 export interface HealProposal extends Proposal<HealOutcome> {
   /** The names of the running nodes that may discard writes, also ones that they accept from now on. */
-  readonly atStake: readonly string[];
+  readonly nodeNamesAtRisk: readonly string[];
 }
 
 /**
@@ -111,7 +111,7 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
   const partition =
     listedTopology.partition ??
     (detectedPartition && {
-      nodes: detectedPartition.record.nodes.map(({ id }) => id),
+      cutOffNodeIds: detectedPartition.record.nodes.map(({ id }) => id),
       since: detectedPartition.record.since,
     });
   if (!partition) {
@@ -120,17 +120,17 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
       summary: notPartitionedMessage,
       losses: [],
     });
-    return { title: notPartitionedMessage, remarks: [], lines: [], atStake: [], run };
+    return { title: notPartitionedMessage, remarks: [], stepLines: [], nodeNamesAtRisk: [], run };
   }
   // If it is recorded but not listed, restarts have ended the cut.
   const topology = detectedPartition?.isFullyRecorded ? listedTopology : { ...listedTopology, partition };
-  const cutNodes = topology.nodes.filter((node) => isNodeCutOffByPartition(topology, node));
+  const partitionedNodes = topology.nodes.filter((node) => isNodeCutOffByPartition(topology, node));
   const plan = planHeal(topology);
-  const risksNeedingBackup = plan.dataAtRisk.filter(({ needsBackup }) => needsBackup);
-  const countedRisks = await settleAll(
+  const risksNeedingBackup = plan.nodesAtRisk.filter(({ needsBackup }) => needsBackup);
+  const countedRisks = await awaitAllThenThrow(
     risksNeedingBackup.map((risk) => countWritesAtRisk(app, topology, risk)),
   );
-  const risksToBackUp = countedRisks.filter(({ writes }) => writes.most !== 0);
+  const risksToBackUp = countedRisks.filter(({ unreplicatedWrites: writes }) => writes.most !== 0);
   const masters = mastersAtRisk(plan);
   const describeEnd = ({ summary, remarks }: HealOutcome) => ({
     severity: remarks.length > 0 ? ('warning' as const) : ('good' as const),
@@ -139,17 +139,21 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
   const options = {
     progressTitle: text('Healing the partition of {0}', topology.name),
     // The operation is announced, so that other windows judge what was discarded only once they know its backup.
-    effects: {},
+    intendedEffects: {},
     isAllowedDuringPartition: true,
-    startsNodes: plan.stopped.length > 0,
-    entry: { nodes: partition.nodes, stepActions: ['start' as const], describeOutcome: describeEnd },
+    startsNodes: plan.stoppedNodes.length > 0,
+    activityEntry: {
+      nodes: partition.cutOffNodeIds,
+      actionsShownAsSteps: ['start' as const],
+      describeOutcome: describeEnd,
+    },
   };
   const lineIfAnyNodes = (nodes: readonly NodeSnapshot[], describe: (names: string) => Text): Text[] =>
     nodes.length > 0 ? [describe(joinNames(nodes))] : [];
   return {
     title: text('Heal the partition of {0}?', topology.name),
     remarks: risksToBackUp.map(describeDataAtRisk),
-    lines: [
+    stepLines: [
       ...lineIfAnyNodes(masters, (names) =>
         text('Pause writes on {0} until the nodes agree on their masters', names),
       ),
@@ -157,11 +161,11 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
         risksToBackUp.map(({ node }) => node),
         (names) => text('Back up the data of {0}', names),
       ),
-      ...lineIfAnyNodes(cutNodes, (names) => text('Reconnect {0} to the other nodes', names)),
-      ...lineIfAnyNodes(plan.stopped, (names) => text('Start {0}', names)),
+      ...lineIfAnyNodes(partitionedNodes, (names) => text('Reconnect {0} to the other nodes', names)),
+      ...lineIfAnyNodes(plan.stoppedNodes, (names) => text('Start {0}', names)),
     ],
-    atStake: risksNeedingBackup.map(({ node }) => node.name),
-    check: async (operation) => refuseLossOnUnresponsiveNodes(plan, operation),
+    nodeNamesAtRisk: risksNeedingBackup.map(({ node }) => node.name),
+    runPreflightChecks: async (operation) => refuseLossOnUnresponsiveNodes(plan, operation),
     run: (operation) =>
       runOperation(app, topology, options, operation, async (innerOperation) => {
         const result = await runPartitionHeal(
@@ -184,30 +188,35 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
   };
 }
 
-interface CountedDataAtRisk extends DataAtRisk {
+interface NodeAtRiskWithWrites extends NodeAtRisk {
   /** The writes that only this node has. */
-  readonly writes: WriteCount;
+  readonly unreplicatedWrites: WriteCount;
 }
 
 /** Counting pauses a master's writes for a moment, so it is done only on a master that has been replaced already. */
 async function countWritesAtRisk(
   { monitor }: Application,
   topology: TopologySnapshot,
-  risk: DataAtRisk,
-): Promise<CountedDataAtRisk> {
-  const { node, winner } = risk;
-  const task = { monitor, topology, operation: { signal: NEVER_ABORTED, step() {} } };
+  risk: NodeAtRisk,
+): Promise<NodeAtRiskWithWrites> {
+  const { node, replacingMaster: winner } = risk;
+  const scope = { monitor, topology, operation: { signal: NEVER_ABORTED, reportStep() {} } };
   const count =
     winner && isRunningOrPaused(winner)
-      ? countUnreplicatedWrites(await readUnreplicatedWrites(task, node), winner.id)
+      ? countUnreplicatedWrites(await readUnreplicatedWrites(scope, node), winner.id)
       : undefined;
   return {
     ...risk,
-    writes: count === undefined ? (node.soleWrites ?? { least: 0 }) : { least: count, most: count },
+    unreplicatedWrites:
+      count === undefined ? (node.unreplicatedWrites ?? { least: 0 }) : { least: count, most: count },
   };
 }
 
-const describeDataAtRisk = ({ node, winner, writes }: CountedDataAtRisk): Text =>
+const describeDataAtRisk = ({
+  node,
+  replacingMaster: winner,
+  unreplicatedWrites: writes,
+}: NodeAtRiskWithWrites): Text =>
   winner
     ? text(
         '{0} will copy {1}, and discard {2} that only it has. Its data is backed up first.',

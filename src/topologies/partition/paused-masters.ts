@@ -5,10 +5,10 @@ import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { openDedicatedConnection } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { rethrowAsFailure } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 /**
  * A pause that lapsed while this process is suspended, or gone, would let a master accept writes that it later
@@ -17,25 +17,25 @@ import { settleAll } from '../nodes/wait';
 const INDEFINITE_PAUSE_DURATION_MS = 365 * 24 * 3600 * 1000;
 
 /** The nodes whose writes a heal has paused. They are recorded first, so that a later heal takes them over. */
-export class PausedMasters {
+export class WritePausedMasters {
   /** By node id. */
   readonly #connections = new Map<string, NodeConnection>();
 
   /** @param alreadyPausedIds the nodes that an interrupted heal has paused, which may be replicas by now */
   constructor(
-    private readonly task: Task,
+    private readonly scope: TopologyOperationScope,
     alreadyPausedIds: readonly string[],
   ) {
-    for (const node of task.topology.nodes.filter(({ id }) => alreadyPausedIds.includes(id)))
-      this.#connections.set(node.id, openDedicatedConnection(task.monitor, node));
+    for (const node of scope.topology.nodes.filter(({ id }) => alreadyPausedIds.includes(id)))
+      this.#connections.set(node.id, openDedicatedConnection(scope.monitor, node));
   }
 
   /** @throws Failure */
   async pause(masters: readonly NodeSnapshot[]): Promise<void> {
-    const { monitor, topology } = this.task;
+    const { monitor, topology } = this.scope;
     const engine = await monitor.connect();
     const newlyPausedMasters = masters.filter((node) => !this.has(node));
-    const containerRuns = await settleAll(
+    const containerRuns = await awaitAllThenThrow(
       newlyPausedMasters.map((node) => readCurrentContainerRun(engine, node)),
     );
     if (containerRuns.length > 0) await recordWritePausedNodes(engine, topology, containerRuns);
@@ -71,7 +71,7 @@ export class PausedMasters {
   ): Promise<boolean> {
     const connection = this.connectionTo(node);
     await connection.connect(timeLimits.slowReply);
-    await this.task.operation.assertLockHeld?.();
+    await this.scope.operation.assertLockHeld?.();
     if (performance.now() >= deadline) return false;
     await connection.run(command, timeLimits.slowReply);
     return true;

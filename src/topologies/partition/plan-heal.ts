@@ -20,28 +20,28 @@ import {
   sentinelViewsOf,
 } from '../../core/model/topology';
 
-export interface DataAtRisk {
+export interface NodeAtRisk {
   readonly node: NodeSnapshot;
   /**
    * The master whose data will replace its own, and which may be stopped. Undefined if it is a master that the other side may
    * yet replace.
    */
-  readonly winner: NodeSnapshot | undefined;
+  readonly replacingMaster: NodeSnapshot | undefined;
   /** False if the successor, or the backup of the node's own master, is proven to have all of its writes. */
   readonly needsBackup: boolean;
   /**
    * Whether the node has a successor that no election across the partition can replace, so it may be told to follow
    * that successor.
    */
-  readonly isDecided: boolean;
+  readonly isSuccessorFinal: boolean;
 }
 
 export interface HealPlan {
-  readonly dataAtRisk: readonly DataAtRisk[];
+  readonly nodesAtRisk: readonly NodeAtRisk[];
   /** Data nodes that run but do not respond, so that nobody knows what they would discard. */
-  readonly unresponsive: readonly NodeSnapshot[];
+  readonly unresponsiveNodes: readonly NodeSnapshot[];
   /** The nodes that were killed, stopped or removed meanwhile. */
-  readonly stopped: readonly NodeSnapshot[];
+  readonly stoppedNodes: readonly NodeSnapshot[];
 }
 
 export function planHeal(topology: TopologySnapshot): HealPlan {
@@ -49,7 +49,7 @@ export function planHeal(topology: TopologySnapshot): HealPlan {
     const successor = findReplacingMaster(node, topology);
     return successor || mayBeReplaced(node, topology) ? [{ node, winner: successor }] : [];
   });
-  const dataAtRisk = candidates.flatMap(({ node, winner: successor }): DataAtRisk[] => {
+  const dataAtRisk = candidates.flatMap(({ node, winner: successor }): NodeAtRisk[] => {
     const master = rootMaster(node, topology);
     const areWritesKeptElsewhere =
       (successor && hasAllWritesOf(successor, node)) ||
@@ -59,13 +59,13 @@ export function planHeal(topology: TopologySnapshot): HealPlan {
     // The node only has to catch up.
     if (areWritesKeptElsewhere && successor && masterOf(node, topology) === successor) return [];
     const isSuccessorFinal = successor !== undefined && !mayBeReplaced(successor, topology);
-    return [{ node, winner: successor, needsBackup: !areWritesKeptElsewhere, isDecided: isSuccessorFinal }];
+    return [{ node, replacingMaster: successor, needsBackup: !areWritesKeptElsewhere, isSuccessorFinal }];
   });
   const unresponsive = dataNodes(topology).filter((node) => isRunningOrPaused(node) && !observedRole(node));
-  return { dataAtRisk, unresponsive, stopped: startableNodes(topology) };
+  return { nodesAtRisk: dataAtRisk, unresponsiveNodes: unresponsive, stoppedNodes: startableNodes(topology) };
 }
 
-export const mastersAtRisk = ({ dataAtRisk }: HealPlan): NodeSnapshot[] =>
+export const mastersAtRisk = ({ nodesAtRisk: dataAtRisk }: HealPlan): NodeSnapshot[] =>
   dataAtRisk.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
 
 /** The nodes that could replace a master. One that does not respond may belong to any shard. */
@@ -170,7 +170,7 @@ function mayHaveElectionStarted(master: NodeSnapshot, topology: TopologySnapshot
 function canOtherSideReplace(node: NodeSnapshot, topology: TopologySnapshot): boolean {
   const otherSide = topology.nodes.filter((other) => areSeparatedByPartition(topology, node, other));
   if (topology.shape === 'sentinel') {
-    const votes = otherSide.filter(({ intended }) => intended === 'sentinel').length;
+    const votes = otherSide.filter(({ intendedRole: intended }) => intended === 'sentinel').length;
     return votes < otherSide.length && votes * 2 > sentinelNodes(topology).length;
   }
   const voters = clusterPeersOf(node).filter(({ slots }) => slots.length > 0);

@@ -11,7 +11,7 @@ import { mastersAtRisk, planHeal } from './plan-heal';
 export interface PartitionPlan {
   readonly topology: TopologySnapshot;
   /** The nodes to cut off. */
-  readonly nodes: readonly NodeSnapshot[];
+  readonly nodesToCutOff: readonly NodeSnapshot[];
   readonly otherNodes: readonly NodeSnapshot[];
   /**
    * Set if all nodes meet at 127.0.0.1 in one network, where no route can separate them: the address at which clients
@@ -42,7 +42,7 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
       {
         next: text('{0} shows the cause.', userActionTitle('showStatus')),
         remedies: ['openDashboard'],
-        about: topology.id,
+        remedyTargetId: topology.id,
       },
     );
   const sharedNetwork = firstNode.container?.sharedNetwork;
@@ -55,11 +55,22 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
         ),
       },
     );
-  return { topology, nodes, otherNodes, clientBindAddress: sharedNetwork && (sharedNetwork.ip ?? '') };
+  return {
+    topology,
+    nodesToCutOff: nodes,
+    otherNodes,
+    clientBindAddress: sharedNetwork && (sharedNetwork.ip ?? ''),
+  };
 }
 
 /** The masters that will have the majority, and a replica to elect, on the other side. */
-export function mastersReplaceableInPartition({ topology, nodes }: PartitionPlan): NodeSnapshot[] {
-  const partitionedTopology = { ...topology, partition: { nodes: nodes.map(({ id }) => id), since: 0 } };
+export function mastersReplaceableInPartition({
+  topology,
+  nodesToCutOff: nodes,
+}: PartitionPlan): NodeSnapshot[] {
+  const partitionedTopology = {
+    ...topology,
+    partition: { cutOffNodeIds: nodes.map(({ id }) => id), since: 0 },
+  };
   return mastersAtRisk(planHeal(partitionedTopology));
 }

@@ -20,7 +20,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, replicationOf } from '../../core/model/topology';
 import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { runOperation } from '../run-operation';
 import { listNodeBackupsSince, type NodeBackup } from './heal-backups';
 import { planHeal } from './plan-heal';
@@ -28,7 +28,7 @@ import { planHeal } from './plan-heal';
 /** A master whose server has exited since the cut was made. */
 export interface ExitedMaster {
   readonly id: string;
-  readonly stream: string;
+  readonly replicationId: string;
   /** Whether the master has not run since, so that its files are as it left them. */
   readonly hasNotRestarted: boolean;
 }
@@ -38,11 +38,11 @@ export async function findExitedMasters(
   engine: Engine,
   { masters }: PartitionRecord,
 ): Promise<ExitedMaster[]> {
-  const results = await settleAll(
+  const results = await awaitAllThenThrow(
     masters.map(async ({ id, stream, container, startedAt }): Promise<ExitedMaster[]> => {
       const state = (await inspectContainer(engine, container).catch(ignoreNotFound))?.State;
       const hasNotRestarted = state?.StartedAt === startedAt;
-      return hasNotRestarted && state?.Running ? [] : [{ id, stream, hasNotRestarted }];
+      return hasNotRestarted && state?.Running ? [] : [{ id, replicationId: stream, hasNotRestarted }];
     }),
   );
   return results.flat();
@@ -61,7 +61,7 @@ export function lossesOfExitedMasters(
     readonly at: number;
   },
 ): DataLoss[] {
-  return masters.flatMap(({ id, stream, hasNotRestarted }): DataLoss[] => {
+  return masters.flatMap(({ id, replicationId: stream, hasNotRestarted }): DataLoss[] => {
     const node = topology.nodes.find((one) => one.id === id);
     const successor = node && masterOf(node, topology);
     if (!node || !successor) return [];
@@ -71,7 +71,7 @@ export function lossesOfExitedMasters(
       topology.spec?.persistence === 'aof' && (hasNotRestarted || evidence.identicalNodeIds.includes(id));
     // A full synchronization would have cleared its former replication id.
     const hadPartialResync =
-      replicationOf(node)?.former !== undefined && topology.spec?.persistence === 'aof';
+      replicationOf(node)?.formerHistory !== undefined && topology.spec?.persistence === 'aof';
     if (backup === undefined && (wasChecked || hadPartialResync)) return [];
     return [
       {
@@ -109,20 +109,20 @@ export async function prepareEndOfPartition(
   topologyBefore: TopologySnapshot,
 ): Promise<((operation: OperationContext) => Promise<void>) | undefined> {
   const { monitor } = app;
-  if (!topologyBefore.unhealed || topologyBefore.partition) return undefined;
+  if (!topologyBefore.unhealedPartition || topologyBefore.partition) return undefined;
   const engine = await monitor.connect();
   const record = await readPartitionRecord(engine, topologyBefore);
   if (!record) return undefined;
   const masters = await findExitedMasters(engine, record);
   const finishPartition = async (operation: OperationContext): Promise<void> => {
-    const topology = await monitor.query(topologyBefore.id, { relist: true, retry: true });
+    const topology = await monitor.queryNodesOrThrow(topologyBefore.id, { relist: true, retry: true });
     const backups = await listNodeBackupsSince(engine, topology, record.since);
     await storeDataLosses(
       app,
       topologyBefore.id,
       lossesOfExitedMasters(masters, topology, { backups, identicalNodeIds: [], at: monitor.now() }),
     );
-    const { dataAtRisk, unresponsive } = planHeal(topology);
+    const { nodesAtRisk: dataAtRisk, unresponsiveNodes: unresponsive } = planHeal(topology);
     if (
       topology.partition ||
       [dataAtRisk, unresponsive, startableNodes(topology)].some(({ length }) => length > 0)

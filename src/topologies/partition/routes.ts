@@ -68,7 +68,7 @@ const helperLabelPrefix = (topologyId: string): string => `partition-${topologyI
 /** Adds or deletes the routes that keep a container from these addresses, and checks the effect. @throws Failure */
 export async function setUnreachableRoutes(
   engine: Engine,
-  { id: topology, name, file }: TopologySnapshot,
+  { id: topology, name, topologyFileId: file }: TopologySnapshot,
   containerId: string,
   action: 'add' | 'del',
   addresses: readonly string[],

@@ -11,7 +11,6 @@ import {
   removeWritePauseRecords,
   writePartitionRecord,
 } from '../../core/docker/records/partition-records';
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { startableNodes } from '../../core/model/capabilities';
 import { hasAllWritesOf } from '../../core/model/copies/compare-replies';
 import {
@@ -26,6 +25,7 @@ import type { DataLoss } from '../../core/model/losses/data-loss';
 import { joinNames } from '../../core/model/node-names';
 import { isRunningOrPaused } from '../../core/model/node-presence';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
@@ -34,20 +34,20 @@ import { userActionTitle } from '../../core/model/user-actions';
 import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
-import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND, KILL_NORMAL_CLIENTS_COMMAND } from '../nodes/commands';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Task, Work } from '../nodes/task';
 import { waitWithProgress } from '../nodes/wait';
-import { clearPartitionRecord, reconnectCutOffNodes } from './cut';
+import { clearPartitionRecord, reconnectCutOffNodes } from './cut-off-nodes';
 import { lossesOfDemotedMasters } from './demoted-masters';
 import { detectPartition } from './find-partition';
 import { type NodeBackup, PartitionHealBackups } from './heal-backups';
-import { PausedMasters } from './paused-masters';
-import { type DataAtRisk, findReplacingMaster, type HealPlan, mastersAtRisk, planHeal } from './plan-heal';
+import { WritePausedMasters } from './paused-masters';
+import { findReplacingMaster, type HealPlan, mastersAtRisk, type NodeAtRisk, planHeal } from './plan-heal';
 import { findExitedMasters, lossesOfExitedMasters } from './restarted-masters';
 import { readSafeResumeDeadline } from './safe-resume';
 import {
-  holdOutdatedReplicas,
+  blockOutdatedReplicaPromotion,
   recreateRemovedNodes,
   sentinelsToStartFirst,
   startSentinels,
@@ -80,7 +80,10 @@ const AGREEMENT_TIMEOUT_MS = 60_000;
 const MAX_PAUSE_ATTEMPTS = 3;
 
 /** @throws LossNotAcceptedFailure if a node may discard data that cannot be backed up */
-export function refuseLossOnUnresponsiveNodes({ unresponsive }: HealPlan, operation: OperationContext): void {
+export function refuseLossOnUnresponsiveNodes(
+  { unresponsiveNodes: unresponsive }: HealPlan,
+  operation: OperationContext,
+): void {
   assertLossAccepted(
     operation,
     unresponsive.map(({ name }) =>
@@ -97,28 +100,31 @@ type LossListener = (losses: readonly DataLoss[]) => Promise<void>;
 
 /** @throws LossNotAcceptedFailure, Failure, Cancelled; running it again continues */
 export async function runPartitionHeal(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   topologyId: string,
   onLosses?: LossListener,
 ): Promise<PartitionHealResult> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  const listedTopology = await monitor.query(topologyId, { relist: true, retry: true });
+  const listedTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true, retry: true });
   const detectedPartition = await detectPartition(monitor, listedTopology);
   if (!detectedPartition) return NOT_PARTITIONED_RESULT;
   const { record } = detectedPartition;
   await operation.assertLockHeld?.();
   if (!detectedPartition.isFullyRecorded) await writePartitionRecord(engine, listedTopology, record);
   // If that fails, the start at the end says why, once the other nodes are healed.
-  await recreateRemovedNodes({ ...work, topology: listedTopology }).catch(
+  await recreateRemovedNodes({ ...scope, topology: listedTopology }).catch(
     warnOnError(monitor.log, `creating the removed nodes of ${listedTopology.name}`, isFailure),
   );
-  const topology = await waitForRestartingNodes(work, topologyId);
+  const topology = await waitForRestartingNodes(scope, topologyId);
   refuseLossOnUnresponsiveNodes(planHeal(topology), operation);
-  const task = { monitor, topology, operation };
-  using pausedMasters = new PausedMasters(task, await findStillWritePausedNodes(engine, record));
+  const topologyScope = { monitor, topology, operation };
+  using pausedMasters = new WritePausedMasters(
+    topologyScope,
+    await findStillWritePausedNodes(engine, record),
+  );
   try {
-    const result = await new PartitionHealer(task, record, pausedMasters).run(onLosses);
+    const result = await new PartitionHealer(topologyScope, record, pausedMasters).run(onLosses);
     const nodes = topology.nodes.filter((node) => record.nodes.some(({ id }) => id === node.id));
     return { nodes: nodes.map(({ name }) => name), ...result };
   } catch (error) {
@@ -152,17 +158,18 @@ class PartitionHealer {
   #isPartitionIntact: boolean;
 
   constructor(
-    private readonly task: Task<NodeProvisioner>,
+    private readonly topologyScope: TopologyOperationScope<NodeProvisioner>,
     private readonly record: PartitionRecord,
-    private readonly pausedMasters: PausedMasters,
+    private readonly pausedMasters: WritePausedMasters,
   ) {
-    const { partition } = task.topology;
-    this.#backups = new PartitionHealBackups(task, record.since);
-    this.#isPartitionIntact = partition?.nodes.length === record.nodes.length && !partition.isUnfinished;
+    const { partition } = topologyScope.topology;
+    this.#backups = new PartitionHealBackups(topologyScope, record.since);
+    this.#isPartitionIntact =
+      partition?.cutOffNodeIds.length === record.nodes.length && !partition.isUnfinished;
   }
 
   async run(onLosses: LossListener | undefined): Promise<Omit<PartitionHealResult, 'nodes'>> {
-    const { monitor, operation, topology: initialTopology } = this.task;
+    const { monitor, operation, topology: initialTopology } = this.topologyScope;
     const { topology, dataAtRisk } = await this.#pauseAndBackUp().catch(async (error: unknown) => {
       if (this.#isPartitionIntact)
         await this.#undoPausesAndBackups().catch(
@@ -171,8 +178,8 @@ class PartitionHealer {
       throw error;
     });
     // From here on, only the end of the pauses lets clients write again, so it cannot be canceled until then.
-    await holdOutdatedReplicas({ ...this.task, topology }, this.record);
-    for (const { node, winner: successor, isDecided } of dataAtRisk)
+    await blockOutdatedReplicaPromotion({ ...this.topologyScope, topology }, this.record);
+    for (const { node, replacingMaster: successor, isSuccessorFinal: isDecided } of dataAtRisk)
       if (isDecided) await this.#demote(node, successor);
     await reconnectCutOffNodes(monitor, initialTopology.id, this.record, operation);
     const disputedMasters = await this.#waitForAgreementAndResume();
@@ -204,7 +211,7 @@ class PartitionHealer {
       backups,
       remarks: [
         ...unmentionedBackups.map(describeBackup),
-        ...this.#backups.failures,
+        ...this.#backups.failureRemarks,
         ...startRemarks,
         ...this.#remarks,
       ],
@@ -212,19 +219,19 @@ class PartitionHealer {
   }
 
   #query(): Promise<TopologySnapshot> {
-    return this.task.monitor.query(this.task.topology.id, { retry: true });
+    return this.topologyScope.monitor.queryNodesOrThrow(this.topologyScope.topology.id, { retry: true });
   }
 
-  async #pauseAndBackUp(): Promise<{ topology: TopologySnapshot; dataAtRisk: readonly DataAtRisk[] }> {
-    const { monitor, operation, topology: initialTopology } = this.task;
+  async #pauseAndBackUp(): Promise<{ topology: TopologySnapshot; dataAtRisk: readonly NodeAtRisk[] }> {
+    const { monitor, operation, topology: initialTopology } = this.topologyScope;
     await this.pausedMasters.pause(mastersAtRisk(planHeal(initialTopology)));
     const sentinels = sentinelsToStartFirst(initialTopology);
     if (sentinels.length > 0) {
       // A sentinel that starts has lost its routes, and may reach both sides.
       this.#isPartitionIntact = false;
       await markPartitionUnfinished(await monitor.connect(), initialTopology.id);
-      await startSentinels(this.task, sentinels);
-      await waitForRestartingNodes(this.task, initialTopology.id);
+      await startSentinels(this.topologyScope, sentinels);
+      await waitForRestartingNodes(this.topologyScope, initialTopology.id);
     }
     for (let attempt = 1; attempt <= MAX_PAUSE_ATTEMPTS; attempt++) {
       // Only now do the offsets stand still.
@@ -234,10 +241,10 @@ class PartitionHealer {
       const unpausedMasters = mastersAtRisk(plan).filter((node) => !this.pausedMasters.has(node));
       await this.pausedMasters.pause(unpausedMasters);
       if (unpausedMasters.length > 0) continue;
-      for (const { node, winner: successor, needsBackup } of plan.dataAtRisk)
-        if (needsBackup) await this.#backups.save(topology, node, successor);
+      for (const { node, replacingMaster: successor, needsBackup } of plan.nodesAtRisk)
+        if (needsBackup) await this.#backups.backUpIfNeeded(topology, node, successor);
       throwIfCancelled(operation.signal);
-      return { topology, dataAtRisk: plan.dataAtRisk };
+      return { topology, dataAtRisk: plan.nodesAtRisk };
     }
     throw new Failure(text('The masters changed while their writes were being paused'), {
       next: withNothingChanged(text('Try again.')),
@@ -246,7 +253,7 @@ class PartitionHealer {
   }
 
   async #undoPausesAndBackups(): Promise<void> {
-    const { monitor, operation, topology } = this.task;
+    const { monitor, operation, topology } = this.topologyScope;
     await operation.assertLockHeld?.();
     await this.#backups.discardAll();
     for (const node of topology.nodes)
@@ -256,9 +263,9 @@ class PartitionHealer {
 
   /** Sentinels would take ten seconds to demote a master, and minutes for replicas. Cluster nodes do it at once. */
   async #demote(node: NodeSnapshot, successor: NodeSnapshot | undefined): Promise<void> {
-    const { operation, topology } = this.task;
+    const { operation, topology } = this.topologyScope;
     if (!successor || topology.shape !== 'sentinel') return;
-    operation.step(text('Making {0} a replica of {1}', node.name, successor.name));
+    operation.reportStep(text('Making {0} a replica of {1}', node.name, successor.name));
     const connection = await this.#connectionTo(node);
     await operation.assertLockHeld?.();
     await connection.run(['REPLICAOF', hostOf(successor) ?? '', String(successor.port)]);
@@ -268,18 +275,18 @@ class PartitionHealer {
   async #connectionTo(node: NodeSnapshot): Promise<NodeConnection> {
     return this.pausedMasters.has(node)
       ? this.pausedMasters.connectionTo(node)
-      : this.task.monitor.connectionTo(node.id);
+      : this.topologyScope.monitor.connectionTo(node.id);
   }
 
   /** Ends every pause, once the nodes reach each other again. @returns the masters whose role is still disputed */
   async #waitForAgreementAndResume(): Promise<NodeSnapshot[]> {
     const { pausedMasters } = this;
-    const { operation } = this.task;
+    const { operation } = this.topologyScope;
     const reconnectedAt = performance.now();
-    const pollOptions = { timeoutMs: AGREEMENT_TIMEOUT_MS, everyMs: 100, signal: NEVER_ABORTED };
+    const pollOptions = { timeoutMs: AGREEMENT_TIMEOUT_MS, intervalMs: 100, signal: NEVER_ABORTED };
     const check = (): Promise<NodeSnapshot[]> => this.#demoteOrResumeMasters(reconnectedAt);
     const stepText = text('Waiting for the nodes to agree on their masters');
-    const disputedMasters = await waitWithProgress(operation.step, stepText, () =>
+    const disputedMasters = await waitWithProgress(operation.reportStep, stepText, () =>
       poll(check, (remaining) => remaining.length === 0, pollOptions),
     );
     const losses = disputedMasters.map(({ name }) =>
@@ -297,7 +304,7 @@ class PartitionHealer {
         // Not earlier, because the file must not get the `bind` of the partition.
         await connection.run(CONFIG_REWRITE_COMMAND);
         // As sentinels do, so that clients ask them for the master again.
-        if (pausedMasters.has(node)) await connection.run(DROP_CLIENTS_COMMAND);
+        if (pausedMasters.has(node)) await connection.run(KILL_NORMAL_CLIENTS_COMMAND);
       }
       if (pausedMasters.has(node)) await pausedMasters.resume(node);
     }
@@ -306,11 +313,11 @@ class PartitionHealer {
 
   /** The masters that may still be replaced. Demotes those that have been, and resumes those that will not be. */
   async #demoteOrResumeMasters(reconnectedAt: number): Promise<NodeSnapshot[]> {
-    const { monitor, operation, topology: initialTopology } = this.task;
+    const { monitor, operation, topology: initialTopology } = this.topologyScope;
     const isUndecided = (node: NodeSnapshot): boolean =>
       this.pausedMasters.has(node) && !this.#demotedIds.has(node.id);
     if (!initialTopology.nodes.some(isUndecided)) return [];
-    const topology = await monitor.query(initialTopology.id);
+    const topology = await monitor.queryNodesOrThrow(initialTopology.id);
     // A node that was a master a moment ago loads only what its new master has sent.
     const masters = topology.nodes.filter(
       (node) =>
@@ -322,7 +329,8 @@ class PartitionHealer {
     for (const node of masters) {
       const successor = findReplacingMaster(node, topology);
       // Its pause can make the sentinels replace a master that was not at stake.
-      if (successor && !hasAllWritesOf(successor, node)) await this.#backups.save(topology, node, successor);
+      if (successor && !hasAllWritesOf(successor, node))
+        await this.#backups.backUpIfNeeded(topology, node, successor);
       await this.#demote(node, successor);
       if (successor || !observedRole(node)) continue;
       const connection = this.pausedMasters.connectionTo(node);
@@ -339,7 +347,7 @@ class PartitionHealer {
 
   /** @returns remarks */
   async #startStoppedNodes(): Promise<Text[]> {
-    const { monitor, operation, topology: initialTopology } = this.task;
+    const { monitor, operation, topology: initialTopology } = this.topologyScope;
     if (startableNodes(await this.#query()).length > 0) {
       // A start refuses a topology that is partitioned. This record names no run that is cut off, but leaves something to heal.
       const nodes = this.record.nodes.map((node) => ({ ...node, startedAt: '' }));
@@ -349,19 +357,19 @@ class PartitionHealer {
         nodes,
         paused: [],
       });
-      await monitor.relist();
+      await monitor.relistTopologies();
     }
     const topology = await this.#query();
     const backedUpReplicas = this.#backups
       .nodesUnchangedSinceBackup(topology)
       .filter((node) => observedRole(node) === 'replica');
-    const task = { monitor, topology, operation };
+    const topologyScope = { monitor, topology, operation };
     const remarks = await startStoppedNodes(
-      task,
+      topologyScope,
       backedUpReplicas.map(({ id }) => id),
     ).catch(async (error: unknown) => {
       throw addChangesToFailure(error, (await this.#backups.list()).map(describeBackup));
     });
-    return [...remarks, ...(await waitUntilWritable(task))];
+    return [...remarks, ...(await waitUntilWritable(topologyScope))];
   }
 }

@@ -9,9 +9,9 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isNodeAtAddress, observedRole, sentinelViewsOf } from '../../core/model/topology';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { isServerRequestError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 /**
  * Checks whether every node that could help to replace a master knows it as master, and hears from it again.
@@ -19,7 +19,7 @@ import { settleAll } from '../nodes/wait';
  * @returns 0 if not; otherwise the time from which the pause could make a sentinel consider the master down again
  */
 export async function readSafeResumeDeadline(
-  { monitor, topology }: Task<RedisServerAccess>,
+  { monitor, topology }: TopologyOperationScope<RedisServerAccess>,
   master: NodeSnapshot,
   masterConnection: NodeConnection,
   reconnectedAt: number,
@@ -47,7 +47,9 @@ export async function readSafeResumeDeadline(
   const others = topology.nodes.filter((node) => node !== master && node.container?.state === 'running');
   try {
     await disconnectBlockedSentinels(masterConnection);
-    return others.every(observedRole) ? Math.min(...(await settleAll(others.map(readDeadlineOf)))) : 0;
+    return others.every(observedRole)
+      ? Math.min(...(await awaitAllThenThrow(others.map(readDeadlineOf))))
+      : 0;
   } catch (error) {
     if (!isServerRequestError(error)) throw error;
     monitor.log.debug(`asking about ${master.name}: ${errorMessage(error)}`);
@@ -62,5 +64,5 @@ export async function readSafeResumeDeadline(
 async function disconnectBlockedSentinels(masterConnection: NodeConnection): Promise<void> {
   for (const client of parseClientList(String(await masterConnection.run(['CLIENT', 'LIST']))))
     if (client.name.startsWith('sentinel-') && client.command === 'publish')
-      await masterConnection.batch([['CLIENT', 'KILL', 'ADDR', clientAddressOf(client)]]);
+      await masterConnection.runAllSettled([['CLIENT', 'KILL', 'ADDR', clientAddressOf(client)]]);
 }

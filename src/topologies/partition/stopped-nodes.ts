@@ -1,15 +1,15 @@
 /** Brings back the nodes that were killed, stopped or removed during a partition, in which `start` is refused. */
 
 import type { PartitionRecord } from '../../core/docker/records/partition-records';
-import { readSentinelPauses } from '../../core/docker/records/take-down-records';
+import { readSentinelPauses } from '../../core/docker/records/shutdown-records';
 import { startServerContainer } from '../../core/docker/servers/start-server';
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { startableNodes } from '../../core/model/capabilities';
 import { reportsClusterDown } from '../../core/model/cluster-facts';
 import { outageOf } from '../../core/model/health/outage';
 import { joinFirstThreeNames } from '../../core/model/node-names';
 import { isRunningAndConnected, isRunningOrPaused } from '../../core/model/node-presence';
 import { areSeparatedByPartition } from '../../core/model/observed/partition';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -24,12 +24,12 @@ import {
 import { userActionTitle } from '../../core/model/user-actions';
 import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
 import { poll } from '../../core/wait';
-import { hasAutomaticFailover, holdReplicaFromPromotion } from '../holds/holds';
-import { releaseHolds } from '../holds/release-holds';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
-import type { Task, Work } from '../nodes/task';
-import { settleAll, waitWithProgress } from '../nodes/wait';
-import { findStoppedNodeIds, startNodes, stopAndRebuild } from '../start-stop/lifecycle';
+import { awaitAllThenThrow, waitWithProgress } from '../nodes/wait';
+import { blockPromotion, hasAutomaticFailover } from '../promotion-blocks/promotion-blocks';
+import { releasePromotionBlocks } from '../promotion-blocks/release-promotion-blocks';
+import { findStoppedNodeIds, startNodes, stopAndRebuildTopology } from '../start-stop/lifecycle';
 import { resumePausedSentinels } from '../start-stop/outdated-sentinels';
 import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-starter';
 import { confirmNodesStarted } from '../verify/node-states';
@@ -42,16 +42,17 @@ const LOADING_TIMEOUT_MS = 60_000;
 
 /** The topology, once the nodes that Docker has just killed are listed as stopped, and those it has started reply. */
 export async function waitForRestartingNodes(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   topologyId: string,
 ): Promise<TopologySnapshot> {
   const pendingNodesIn = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
     nodes.filter((node) => isRunningAndConnected(node) && !observedRole(node) && !refusesOurPassword(node));
-  const query = (): Promise<TopologySnapshot> => monitor.query(topologyId, { relist: true, retry: true });
+  const query = (): Promise<TopologySnapshot> =>
+    monitor.queryNodesOrThrow(topologyId, { relistTopologies: true, retry: true });
   const initialTopology = await query();
   const pendingNodes = pendingNodesIn(initialTopology);
   if (pendingNodes.length === 0) return initialTopology;
-  const { step, signal } = operation;
+  const { reportStep: step, signal } = operation;
   await findStoppedNodeIds(
     monitor,
     pendingNodes.map(({ id }) => id),
@@ -61,7 +62,7 @@ export async function waitForRestartingNodes(
   const isWaitOver = (currentTopology: TopologySnapshot): boolean =>
     !pendingNodesIn(currentTopology).some((node) => isLoadingData(node) || performance.now() < graceDeadline);
   return waitWithProgress(step, text('Waiting for {0} to respond', joinFirstThreeNames(pendingNodes)), () =>
-    poll(query, isWaitOver, { timeoutMs: LOADING_TIMEOUT_MS, everyMs: 100, signal }),
+    poll(query, isWaitOver, { timeoutMs: LOADING_TIMEOUT_MS, intervalMs: 100, signal }),
   );
 }
 
@@ -70,26 +71,27 @@ export async function waitForRestartingNodes(
  * left to {@link startStoppedNodes}: it needs all nodes stopped.
  * @throws Failure, Cancelled
  */
-export async function recreateRemovedNodes(task: Task<NodeProvisioner>): Promise<void> {
-  const { missing } = task.topology;
-  if (missing && missing.nodes.length > 0 && !missing.network && !missing.holder) await stopAndRebuild(task);
+export async function recreateRemovedNodes(scope: TopologyOperationScope<NodeProvisioner>): Promise<void> {
+  const { missingParts: missing } = scope.topology;
+  if (missing && missing.nodes.length > 0 && !missing.isNetworkMissing && !missing.isNetworkHolderMissing)
+    await stopAndRebuildTopology(scope);
 }
 
 /** The stopped sentinels that have to be asked first, since they may be the only ones to know which master was elected. */
 export const sentinelsToStartFirst = (topology: TopologySnapshot): NodeSnapshot[] =>
-  mastersOf(topology).length > 0 && !topology.missing
+  mastersOf(topology).length > 0 && !topology.missingParts
     ? sentinelNodes(topology).filter((node) => !isRunningOrPaused(node))
     : [];
 
 /** @throws Failure, Cancelled */
 export async function startSentinels(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   sentinels: readonly NodeSnapshot[],
 ): Promise<void> {
   const engine = await monitor.connect();
   await operation.assertLockHeld?.();
-  operation.step(text('Starting {0}', joinFirstThreeNames(sentinels)));
-  await settleAll(
+  operation.reportStep(text('Starting {0}', joinFirstThreeNames(sentinels)));
+  await awaitAllThenThrow(
     sentinels.map((node) => startServerContainer(engine, requireContainer(node).id, operation.signal)),
   );
 }
@@ -99,12 +101,14 @@ export async function startSentinels(
  * its start. {@link startStoppedNodes} releases them.
  * @throws Failure
  */
-export async function holdOutdatedReplicas(
-  { monitor, topology, operation }: Task,
+export async function blockOutdatedReplicaPromotion(
+  { monitor, topology, operation }: TopologyOperationScope,
   record: PartitionRecord,
 ): Promise<void> {
   if (!hasAutomaticFailover(topology)) return;
-  const recordedPartition = { partition: { nodes: record.nodes.map(({ id }) => id), since: record.since } };
+  const recordedPartition = {
+    partition: { cutOffNodeIds: record.nodes.map(({ id }) => id), since: record.since },
+  };
   for (const node of dataNodes(topology).filter(observedRole)) {
     const master = masterWithHighestEpochFor(node, topology);
     if (
@@ -114,7 +118,7 @@ export async function holdOutdatedReplicas(
     )
       continue;
     await operation.assertLockHeld?.();
-    await holdReplicaFromPromotion(monitor, topology, node);
+    await blockPromotion(monitor, topology, node);
   }
 }
 
@@ -125,14 +129,14 @@ export async function holdOutdatedReplicas(
  * @throws Failure, Cancelled
  */
 export async function startStoppedNodes(
-  task: Task<NodeProvisioner>,
+  scope: TopologyOperationScope<NodeProvisioner>,
   backedUpNodeIds: readonly string[],
 ): Promise<Text[]> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const ids = startableNodes(topology).map(({ id }) => id);
   const start = (acceptLoss: boolean): Promise<readonly Remark[]> =>
     startNodes({ monitor, operation: { ...operation, acceptLoss } }, ids, {
-      afterPartition: { backedUp: backedUpNodeIds },
+      afterPartition: { backedUpNodeIds },
     });
   const remarks: Remark[] = [];
   if (ids.length > 0) {
@@ -146,7 +150,7 @@ export async function startStoppedNodes(
   if ((await readSentinelPauses(await monitor.connect(), topology)).length > 0)
     remarks.push(...(await resumePausedSentinels({ monitor, operation }, topology.id)));
   if (ids.length === 0)
-    remarks.push(...(await releaseHolds(task, topology.id, { waitMs: NODE_RETURN_TIMEOUT_MS })));
+    remarks.push(...(await releasePromotionBlocks(scope, topology.id, { waitMs: NODE_RETURN_TIMEOUT_MS })));
   return remarks.map(({ what }) => what);
 }
 
@@ -154,16 +158,20 @@ export async function startStoppedNodes(
 const WRITABLE_TIMEOUT_MS = 30_000;
 
 /** @returns a remark if some data has no master that accepts writes by then @throws Failure, Cancelled */
-export async function waitUntilWritable({ monitor, topology, operation }: Task): Promise<Text[]> {
+export async function waitUntilWritable({
+  monitor,
+  topology,
+  operation,
+}: TopologyOperationScope): Promise<Text[]> {
   // Nodes that the user wires by hand may not be connected yet.
-  if (topology.manual) return [];
+  if (topology.manualMode) return [];
   const isWritable = (currentTopology: TopologySnapshot): boolean =>
     !outageOf(currentTopology) && !mastersOf(currentTopology).some(reportsClusterDown);
-  const pollOptions = { timeoutMs: WRITABLE_TIMEOUT_MS, everyMs: 100, signal: operation.signal };
+  const pollOptions = { timeoutMs: WRITABLE_TIMEOUT_MS, intervalMs: 100, signal: operation.signal };
   const lastTopology = await waitWithProgress(
-    operation.step,
+    operation.reportStep,
     text('Waiting until {0} is ready', topology.name),
-    () => poll(() => monitor.query(topology.id), isWritable, pollOptions),
+    () => poll(() => monitor.queryNodesOrThrow(topology.id), isWritable, pollOptions),
   );
   return isWritable(lastTopology)
     ? []

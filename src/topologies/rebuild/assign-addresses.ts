@@ -10,7 +10,7 @@ export interface NodeNeedingAddress {
   readonly port: number;
   readonly isSentinel: boolean;
   /** The id of a container that mounts the node's volume. */
-  readonly access: string;
+  readonly volumeContainerId: string;
   /** The address that its container was given. */
   readonly address: string | undefined;
   /** Whether its server runs. It then keeps its address, and its files must not be changed. */
@@ -36,7 +36,8 @@ export async function assignNodeAddresses(
   const files: { node: NodeNeedingAddress; path: string; content: string }[] = [];
   for (const node of nodes)
     for (const path of [nodeConfigFilePath(node.isSentinel), ...(node.isSentinel ? [] : [NODES_CONF_PATH])]) {
-      const content = (await readContainerFile(engine, node.access, path, signal))?.toString() ?? '';
+      const content =
+        (await readContainerFile(engine, node.volumeContainerId, path, signal))?.toString() ?? '';
       files.push({ node, path, content });
     }
   const recordedNodeAddresses = [
@@ -75,7 +76,7 @@ export async function assignNodeAddresses(
       replaceAddressesInConfig(content, (mention) =>
         refersToNode(file, mention) ? addressesByPort.get(mention.port) : undefined,
       );
-    await editContainerFile(engine, file.node.access, file.path, edit, signal);
+    await editContainerFile(engine, file.node.volumeContainerId, file.path, edit, signal);
   }
   return addressesByPort;
 }

@@ -14,7 +14,7 @@ export async function listTopologyImages(
   engine: Engine,
   { nodes, unfinishedChange, spec }: TopologySnapshot,
 ): Promise<string[]> {
-  const reachableNodes = nodes.filter(({ container }) => !container?.machineIsAway);
+  const reachableNodes = nodes.filter(({ container }) => !container?.isMachineUnreachable);
   const runningImages = await Promise.all(
     reachableNodes.map((node) => readContainerImageName(engine, requireContainer(node).id)),
   );
@@ -48,7 +48,7 @@ async function findImageWithRelease(
  */
 export async function chooseNodeImage(
   engine: Engine,
-  { server }: OrphanedNode,
+  { dataWriterVersion: server }: OrphanedNode,
   topologyImages: readonly string[],
   operation: OperationContext,
 ): Promise<string> {
@@ -72,7 +72,7 @@ export async function chooseImageForData(
   signal: AbortSignal,
 ): Promise<string> {
   const [newestVersion] = nodes
-    .flatMap(({ server }) => server ?? [])
+    .flatMap(({ dataWriterVersion: server }) => server ?? [])
     .sort((a, b) => b.major - a.major || b.minor - a.minor);
   if (!newestVersion) return suggestedImage ?? NEWEST_REDIS_IMAGE;
   const matchingOfficialImage = officialImage(newestVersion);

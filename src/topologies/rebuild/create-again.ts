@@ -5,7 +5,7 @@ import { removeAndWaitForPortRelease, withFreePortRanges } from '../create/choos
 import { createTopology, type InitialDataLoader } from '../create/create-topology';
 import { createSecrets } from '../create/new-secrets';
 import { formatPortRange } from '../create/spec-summary';
-import type { Task } from '../nodes/task';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { removeTopologyResources } from '../removal/remove-topology';
 import { assertCreationNotRunning, readSpecIfNeverUsed } from './interrupted-creation';
 
@@ -20,7 +20,7 @@ interface RecreationOptions {
   /** By default, the spec of the interrupted creation. */
   readonly spec?: Spec | undefined;
   /** Identifies the topology file that asks for it. */
-  readonly file?: string;
+  readonly topologyFileId?: string;
   /** Generated if it is needed and omitted. */
   readonly password?: string | undefined;
   readonly prepareSeed?: () => Promise<InitialDataLoader | undefined>;
@@ -35,23 +35,29 @@ interface RecreationOptions {
  * @throws Failure, Cancelled
  */
 export async function restartInterruptedCreation(
-  task: Task<NodeProvisioner>,
-  { spec: requestedSpec, file, password, prepareSeed, assertPortsFree }: RecreationOptions = {},
+  scope: TopologyOperationScope<NodeProvisioner>,
+  {
+    spec: requestedSpec,
+    topologyFileId: file,
+    password,
+    prepareSeed,
+    assertPortsFree,
+  }: RecreationOptions = {},
 ): Promise<boolean> {
-  const { monitor, topology, operation } = task;
-  const { id, name, state, nodes, missing } = topology;
+  const { monitor, topology, operation } = scope;
+  const { id, name, state, nodes, missingParts: missing } = topology;
   if (state !== 'partial') return false;
   // Before its first container exists, a creation that is running looks the same.
   await assertCreationNotRunning(monitor, topology);
   const hasOnlyNetwork = nodes.length === 0 && !missing;
-  const originalSpec = hasOnlyNetwork ? requestedSpec : await readSpecIfNeverUsed(task);
+  const originalSpec = hasOnlyNetwork ? requestedSpec : await readSpecIfNeverUsed(scope);
   if (!originalSpec) return false;
   // What can still be refused comes before anything is removed.
   const spec = requestedSpec ?? originalSpec;
   const secrets = createSecrets(spec, password);
   const loadData = await prepareSeed?.();
   if (spec.seeded && !loadData) return false;
-  operation.step(
+  operation.reportStep(
     text(
       'The creation of {0} was interrupted before the topology had any data, so it is being created again',
       name,
@@ -66,12 +72,12 @@ export async function restartInterruptedCreation(
   );
   monitor.credentials.forget(id);
   await monitor.refresh();
-  const origin = { id, file: file || topology.file, loadData };
+  const origin = { id, topologyFileId: file || topology.topologyFileId, loadData };
   await assertPortsFree?.();
   const specWithFreePorts = await withFreePortRanges(engine, spec);
   await createTopology({ monitor, operation }, specWithFreePorts, secrets, origin);
   if (formatPorts(specWithFreePorts) !== formatPorts(spec))
-    (operation.onRemark ?? operation.step)(
+    (operation.onRemark ?? operation.reportStep)(
       text(
         'The ports that {0} was to have ({1}) are not all free, so it has {2} instead.',
         name,

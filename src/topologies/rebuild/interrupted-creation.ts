@@ -8,7 +8,7 @@ import { createVolumeAccessContainer } from '../../core/docker/files/volume-acce
 import { listTopologyNetworks } from '../../core/docker/networks/networks';
 import { listAllLeaseVolumes, listTopologyVolumes } from '../../core/docker/volumes/volumes';
 import { parseOperationAnnouncement } from '../../core/locks/announcement';
-import { isWorkLeaseOf } from '../../core/locks/work-lease';
+import { isOperationLeaseOf } from '../../core/locks/operation-lease';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
 import { isRunningOrPaused } from '../../core/model/node-presence';
@@ -20,7 +20,7 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { LABEL } from '../../core/stored/labels';
 import { readNodeVolume } from '../../core/stored/node-volumes';
 import { removeAndWaitForPortRelease } from '../create/choose-ports';
-import type { Task, Work } from '../nodes/task';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { removeTopologyResources } from '../removal/remove-topology';
 import { ensureImage } from '../servers/inspect-image';
 import { listTopologyImages } from './choose-image';
@@ -32,13 +32,16 @@ import { type OrphanedNode, readOrphanedNode } from './orphaned-nodes';
  * @returns undefined if that is not certain
  * @throws Failure, Cancelled
  */
-export async function readSpecIfNeverUsed(task: Task): Promise<Spec | undefined> {
-  const { monitor, operation } = task;
-  const { id, state, spec } = task.topology;
+export async function readSpecIfNeverUsed(scope: TopologyOperationScope): Promise<Spec | undefined> {
+  const { monitor, operation } = scope;
+  const { id, state, spec } = scope.topology;
   if (state !== 'partial' || !spec) return undefined;
   const engine = await monitor.connect();
-  const topology = await monitor.query(id);
-  if (engine.absentMachines.length > 0 || topology.nodes.some(({ container }) => container?.machineIsAway))
+  const topology = await monitor.queryNodesOrThrow(id);
+  if (
+    engine.unreachableMachines.length > 0 ||
+    topology.nodes.some(({ container }) => container?.isMachineUnreachable)
+  )
     return undefined;
   const volumes = (await listTopologyVolumes(engine, operation.signal))
     .flatMap((row) => readNodeVolume(row) ?? [])
@@ -67,7 +70,14 @@ const DATA_FILES = ['dump.rdb', 'appendonly.aof', 'appendonlydir/appendonly.aof.
 
 async function mayHaveBeenUsed(
   engine: Engine,
-  { isMarked, isSentinel, addition, configuration, server, access }: OrphanedNode,
+  {
+    hasCompletionMarker: isMarked,
+    isSentinel,
+    addition,
+    configuration,
+    dataWriterVersion: server,
+    volumeContainerId: access,
+  }: OrphanedNode,
   node: NodeSnapshot | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -76,7 +86,11 @@ async function mayHaveBeenUsed(
   if (hasConfigRewriteHeader(configuration)) return true;
   // A server writes its append-only file as soon as it starts, so it is asked instead.
   if (node && isRunningOrPaused(node))
-    return node.answer.kind !== 'data' || node.answer.server.loading || node.answer.server.keys > 0;
+    return (
+      node.pollResult.kind !== 'data' ||
+      node.pollResult.server.isLoading ||
+      node.pollResult.server.keyCount > 0
+    );
   if (server) return true;
   for (const file of DATA_FILES)
     if (await readFileBeginning(engine, access, `${DATA_DIR}/${file}`, signal)) return true;
@@ -89,11 +103,11 @@ export async function assertCreationNotRunning(
   { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
 ): Promise<void> {
   const leases = await listAllLeaseVolumes(await monitor.connect());
-  const hasLeaseEnded = await monitor.readWorkEndedCheck(id);
+  const hasLeaseEnded = await monitor.readOperationEndedCheck(id);
   const leaseNames = leases
     .filter(({ labels }) => !parseOperationAnnouncement(labels[LABEL.leaseHolder]))
     .map(({ labels }) => labels[LABEL.lease] ?? '');
-  if (leaseNames.some((lease) => isWorkLeaseOf(id, lease) && !hasLeaseEnded(lease)))
+  if (leaseNames.some((lease) => isOperationLeaseOf(id, lease) && !hasLeaseEnded(lease)))
     throw new Failure(text('{0} is still being created', name), { next: text('Wait until it is ready.') });
 }
 
@@ -103,13 +117,13 @@ export async function assertCreationNotRunning(
  * @throws Failure, Cancelled
  */
 export async function removeUnusedNetwork(
-  { monitor, operation: { signal, step } }: Work,
+  { monitor, operation: { signal, reportStep: step } }: OperationScope,
   name: string,
 ): Promise<void> {
   const engine = await monitor.connect();
   const network = (await listTopologyNetworks(engine, signal)).find((one) => one.name === name);
   // Machines of a Swarm that do not respond may have its nodes.
-  if (!network || engine.absentMachines.length > 0) return;
+  if (!network || engine.unreachableMachines.length > 0) return;
   step(text('Checking whether another operation on {0} is still running', name));
   const id = network.labels[LABEL.topology] ?? '';
   await assertCreationNotRunning(monitor, { id, name });
@@ -118,7 +132,7 @@ export async function removeUnusedNetwork(
     listTopologyVolumes(engine),
   ]);
   const hasNodes =
-    containers.some(({ labels }) => labels?.topology === id) ||
+    containers.some(({ nodeLabels: labels }) => labels?.topology === id) ||
     volumes.some(({ labels }) => labels[LABEL.topology] === id);
   // The container that holds a shared network may exist already.
   if (!hasNodes) await removeAndWaitForPortRelease(engine, () => removeTopologyResources(engine, id), signal);

@@ -13,19 +13,19 @@ import { text } from '../../core/model/text';
 import { parseServerConfiguration } from '../../core/startup/configuration';
 import type { NodeVolume } from '../../core/stored/node-volumes';
 import type { NodeVolumeWithFiles } from '../../core/stored/recover-labels';
-import { readSnapshotHeader } from '../data-files/decode-snapshot';
+import { readRdbHeader } from '../data-files/decode-snapshot';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { confFileName } from '../server-config/server-config';
 
 /** A node without a container, as its volume shows it. */
 export interface OrphanedNode extends NodeVolumeWithFiles {
   /** The id of a container that mounts the node's volume. */
-  readonly access: string;
-  readonly isMarked: boolean;
+  readonly volumeContainerId: string;
+  readonly hasCompletionMarker: boolean;
   /** The server that wrote its data; undefined if it has none. */
-  readonly server: ServerVersion | undefined;
+  readonly dataWriterVersion: ServerVersion | undefined;
   /** Whether the node has no persistence, but a snapshot that a synchronization may have left. */
-  readonly hasSyncSnapshot: boolean;
+  readonly hasSyncRdb: boolean;
 }
 
 export const nodeConfigFilePath = (isSentinel: boolean): string => `${DATA_DIR}/${confFileName(isSentinel)}`;
@@ -42,25 +42,31 @@ export async function readOrphanedNode(
   const readText = async (path: string) =>
     (await readContainerFile(engine, volumeContainerId, path, signal))?.toString() ?? '';
   const configuration = await readText(nodeConfigFilePath(volume.isSentinel));
-  const { port, tls, clusterFile, persistence, snapshotFile, appendOnlyManifest } =
-    parseServerConfiguration(configuration);
+  const {
+    port,
+    tls,
+    clusterConfigFile: clusterFile,
+    persistence,
+    rdbFileName: snapshotFile,
+    appendOnlyManifest,
+  } = parseServerConfiguration(configuration);
   const manifest = persistence === 'aof' ? await readText(`${DATA_DIR}/${appendOnlyManifest}`) : '';
   const baseFile = /^file (\S+) seq \d+ type b\b/m.exec(manifest)?.[1];
   const dataFile = baseFile ? appendOnlyManifest.replace(/[^/]+$/, baseFile) : snapshotFile;
   const { bytes, whyUnreadable } =
-    (await readSnapshotHeader(engine, volumeContainerId, `${DATA_DIR}/${dataFile}`, signal)) ?? {};
+    (await readRdbHeader(engine, volumeContainerId, `${DATA_DIR}/${dataFile}`, signal)) ?? {};
   const mayBeReplicated = bytes
     ? readRdbAuxField(bytes, 'repl-id') !== undefined
     : whyUnreadable !== undefined;
   return {
     ...volume,
     port: volume.port ?? tls?.port ?? port,
-    access: volumeContainerId,
+    volumeContainerId,
     configuration,
     clusterFile: clusterFile ? await readText(NODES_CONF_PATH) : '',
-    isMarked: (await readText(`${DATA_DIR}/${COMPLETION_MARKER_FILE}`)) !== '',
-    server: whyUnreadable ? parseServerVersion(FIRST_COMPRESSING_VERSION) : writerVersionOf(bytes),
-    hasSyncSnapshot: persistence === 'none' && dataFile === 'dump.rdb' && mayBeReplicated,
+    hasCompletionMarker: (await readText(`${DATA_DIR}/${COMPLETION_MARKER_FILE}`)) !== '',
+    dataWriterVersion: whyUnreadable ? parseServerVersion(FIRST_COMPRESSING_VERSION) : writerVersionOf(bytes),
+    hasSyncRdb: persistence === 'none' && dataFile === 'dump.rdb' && mayBeReplicated,
   };
 }
 
@@ -82,11 +88,11 @@ const RENAME_TIMEOUT_MS = 30_000;
  * saved the snapshot on purpose, so the file is kept under another name.
  * @throws Failure, Cancelled
  */
-export async function renameSyncSnapshot(
+export async function renameSyncRdb(
   engine: Engine,
-  { node, volume, hasSyncSnapshot }: OrphanedNode,
+  { node, volume, hasSyncRdb: hasSyncSnapshot }: OrphanedNode,
   image: string,
-  { signal, step }: OperationContext,
+  { signal, reportStep: step }: OperationContext,
 ): Promise<void> {
   if (!hasSyncSnapshot) return;
   const what = text(
@@ -100,7 +106,7 @@ export async function renameSyncSnapshot(
   const helper = await startHelperContainer(engine, options, undefined, signal);
   try {
     const isDone = async () => helper.output().startsWith('renamed') || new ConditionNotMet(helper.output());
-    await waitUntil(what, isDone, { signal, timeoutMs: RENAME_TIMEOUT_MS, everyMs: 50 });
+    await waitUntil(what, isDone, { signal, timeoutMs: RENAME_TIMEOUT_MS, pollIntervalMs: 50 });
   } finally {
     await helper.release();
   }

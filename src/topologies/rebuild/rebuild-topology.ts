@@ -25,13 +25,13 @@ import { readNodeVolume } from '../../core/stored/node-volumes';
 import { recoverNodeLabels, specFromNodeFiles } from '../../core/stored/recover-labels';
 import { writeCompletionMarker } from '../create/create-topology';
 import { nodeSpecsOf } from '../create/plan-topology';
-import type { Task, Work } from '../nodes/task';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { NODE_CERTIFICATE_PATH } from '../server-config/tls';
 import { ensureImage } from '../servers/inspect-image';
 import { issueNodeCertificate } from '../tls/topology-certificates';
 import { chooseImageForData, chooseNodeImage, listTopologyImages } from './choose-image';
 import { restartInterruptedCreation } from './create-again';
-import { type OrphanedNode, readOrphanedNode, renameSyncSnapshot } from './orphaned-nodes';
+import { type OrphanedNode, readOrphanedNode, renameSyncRdb } from './orphaned-nodes';
 import {
   ensureTopologyNetwork,
   type RebuildContext,
@@ -48,17 +48,20 @@ import {
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, Cancelled
  */
-export async function rebuildTopology(task: Task<NodeProvisioner>, suggestedImage?: string): Promise<void> {
-  const { monitor, topology, operation } = task;
+export async function rebuildTopology(
+  topologyScope: TopologyOperationScope<NodeProvisioner>,
+  suggestedImage?: string,
+): Promise<void> {
+  const { monitor, topology, operation } = topologyScope;
   assertNameUnused(monitor, topology);
-  if (await restartInterruptedCreation(task)) return;
+  if (await restartInterruptedCreation(topologyScope)) return;
   const engine = await monitor.connect();
   const helperIds: string[] = [];
   try {
-    const orphans = await readOrphanedNodes(engine, task, helperIds);
+    const orphans = await readOrphanedNodes(engine, topologyScope, helperIds);
     assertCreationFinished(topology, orphans);
     const containers = (await listTopologyContainers(engine)).filter(
-      ({ labels }) => labels?.topology === topology.id,
+      ({ nodeLabels: labels }) => labels?.topology === topology.id,
     );
     const currentTopology = await withAppliedSpecFromVolume(engine, topology, orphans);
     const images = await listTopologyImages(engine, currentTopology);
@@ -66,8 +69,8 @@ export async function rebuildTopology(task: Task<NodeProvisioner>, suggestedImag
       images.push(await chooseImageForData(engine, orphans, suggestedImage, operation.signal));
     const [image = NEWEST_REDIS_IMAGE] = images;
     const spec = currentTopology.spec ?? specFromNodeFiles(topology.name, image, orphans);
-    const topologyLabels = { topology: topology.id, name: topology.name, file: topology.file };
-    const existingLabels = containers.flatMap((row) => row.labels ?? []);
+    const topologyLabels = { topology: topology.id, name: topology.name, file: topology.topologyFileId };
+    const existingLabels = containers.flatMap((row) => row.nodeLabels ?? []);
     const labels = recoverNodeLabels(topologyLabels, spec, orphans, existingLabels, nodeSpecsOf);
     const nodes = [];
     for (const [i, node] of orphans.entries()) {
@@ -83,16 +86,16 @@ export async function rebuildTopology(task: Task<NodeProvisioner>, suggestedImag
     const settings = await readOriginalContainerSettings(monitor, orphans, containers, networkHolder);
     const rebuild: RebuildContext = {
       engine,
-      owner: topologyLabels,
+      topologyLabels,
       image,
-      settings,
-      rows: containers,
-      holder: networkHolder,
+      containerSettings: settings,
+      existingContainers: containers,
+      networkHolder,
       nodes,
       operation,
     };
     await operation.assertLockHeld?.();
-    for (const node of nodes) await renameSyncSnapshot(engine, node, node.image, operation);
+    for (const node of nodes) await renameSyncRdb(engine, node, node.image, operation);
     const networkId = await ensureTopologyNetwork(rebuild);
     const setUpNetworking = sharesNetworkNamespace(spec) ? setUpSharedNetwork : setUpNodeAddresses;
     await recreateNodeContainers(rebuild, await setUpNetworking(rebuild, networkId));
@@ -103,7 +106,7 @@ export async function rebuildTopology(task: Task<NodeProvisioner>, suggestedImag
     await monitor.relistAfterOperation();
   }
   if (topology.state !== 'complete') await restoreCompletionMarker(monitor, topology.id);
-  await reissueCertificates(task, topology.id);
+  await reissueCertificates(topologyScope, topology.id);
 }
 
 /**
@@ -118,7 +121,7 @@ async function withAppliedSpecFromVolume(
   const originalNode = orphans.find(({ addition }) => addition === undefined) ?? orphans[0];
   if (!originalNode || topology.nodes.length > 0) return topology;
   if (appliedSpecRecordsIn(await listTopologyVolumes(engine)).has(topology.id)) return topology;
-  const appliedSpecCopy = await readAppliedSpecFromNode(engine, originalNode.access);
+  const appliedSpecCopy = await readAppliedSpecFromNode(engine, originalNode.volumeContainerId);
   return appliedSpecCopy
     ? { ...topology, spec: appliedSpecCopy.spec, unfinishedChange: appliedSpecCopy.unfinished }
     : topology;
@@ -144,12 +147,12 @@ function assertNameUnused({ store }: TopologyReader, { id, name }: TopologySnaps
  */
 async function readOrphanedNodes(
   engine: Engine,
-  task: Task<TopologyReader>,
+  topologyScope: TopologyOperationScope<TopologyReader>,
   helperIds: string[],
 ): Promise<OrphanedNode[]> {
-  const { topology, operation } = task;
+  const { topology, operation } = topologyScope;
   const volumeRows = await listTopologyVolumes(engine, operation.signal);
-  const volumes = (topology.missing?.nodes ?? []).flatMap(({ remains }) =>
+  const volumes = (topology.missingParts?.nodes ?? []).flatMap(({ leftoverVolume: remains }) =>
     volumeRows.flatMap((row) => (row.name === remains.volumeName && readNodeVolume(row)) || []),
   );
   if (volumes.length === 0) return [];
@@ -160,11 +163,16 @@ async function readOrphanedNodes(
   await ensureImage(engine, image, operation);
   const nodes: OrphanedNode[] = [];
   for (const volume of volumes) {
-    operation.step(text('Reading the volume of {0}', volume.node));
+    operation.reportStep(text('Reading the volume of {0}', volume.node));
     const helperId = await createVolumeAccessContainer(engine, volume, image, operation.signal);
     helperIds.push(helperId);
     const node = await readOrphanedNode(engine, volume, helperId, operation.signal);
-    if (node.configuration === '' && node.addition !== undefined && !node.isMarked && !node.server) {
+    if (
+      node.configuration === '' &&
+      node.addition !== undefined &&
+      !node.hasCompletionMarker &&
+      !node.dataWriterVersion
+    ) {
       // An addition was interrupted before any server used this volume.
       await operation.assertLockHeld?.();
       await removeContainer(engine, helperId);
@@ -179,7 +187,7 @@ function assertCreationFinished(
   { id, name, state, spec }: TopologySnapshot,
   orphans: readonly OrphanedNode[],
 ): void {
-  const provesCompletion = ({ isMarked, configuration }: OrphanedNode) =>
+  const provesCompletion = ({ hasCompletionMarker: isMarked, configuration }: OrphanedNode) =>
     isMarked || (!spec?.seeded && hasConfigRewriteHeader(configuration));
   if (state !== 'complete' && !orphans.some(provesCompletion))
     throw beyondRepairFailure(id, text('{0} cannot be rebuilt: its creation was never finished', name));
@@ -203,7 +211,7 @@ async function restoreCompletionMarker(monitor: ServerAndContainerAccess, id: st
   const { state, nodes = [] } = monitor.store.get(id) ?? {};
   if (state === 'complete') return;
   await writeCompletionMarker(await monitor.connect(), nodes.map(requireContainer));
-  await monitor.relist();
+  await monitor.relistTopologies();
 }
 
 /**
@@ -211,8 +219,11 @@ async function restoreCompletionMarker(monitor: ServerAndContainerAccess, id: st
  * all the same: a finding then names the certificates.
  * @throws Cancelled
  */
-async function reissueCertificates(work: Work<NodeProvisioner>, topologyId: string): Promise<void> {
-  const { monitor, operation } = work;
+async function reissueCertificates(
+  scope: OperationScope<NodeProvisioner>,
+  topologyId: string,
+): Promise<void> {
+  const { monitor, operation } = scope;
   const topology = monitor.store.get(topologyId);
   if (!topology?.spec?.tls) return;
   const engine = await monitor.connect();
@@ -227,8 +238,8 @@ async function reissueCertificates(work: Work<NodeProvisioner>, topologyId: stri
         operation.signal,
       );
       if (certificate && new X509Certificate(certificate).checkIP(ip)) continue;
-      operation.step(text('Issuing a certificate for the new address of {0}', node.name));
-      await issueNodeCertificate({ ...work, topology }, node);
+      operation.reportStep(text('Issuing a certificate for the new address of {0}', node.name));
+      await issueNodeCertificate({ ...scope, topology }, node);
     }
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
@@ -241,5 +252,5 @@ export const beyondRepairFailure = (topologyId: string, what: Text): Failure =>
   new Failure(what, {
     next: text('Remove it, which deletes its data, and create it again.'),
     remedies: ['removeTopology'],
-    about: topologyId,
+    remedyTargetId: topologyId,
   });

@@ -1,5 +1,5 @@
 import {
-  type ContainerRow,
+  type ContainerSummary,
   isAttachedToReplacedNetwork,
   isContainerRunningOrPaused,
 } from '../../core/docker/containers/container-row';
@@ -17,7 +17,7 @@ import {
   removeNetwork,
 } from '../../core/docker/networks/networks';
 import { createNetworkHolder } from '../../core/docker/networks/shared-network';
-import { recreateInHolderNetwork } from '../../core/docker/servers/replace-container';
+import { recreateInSharedNetwork } from '../../core/docker/servers/replace-container';
 import { editContainerFile } from '../../core/docker/servers/start-server';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import type { ContainerSettings } from '../../core/model/container-settings';
@@ -44,12 +44,12 @@ type NodeToRecreate = OrphanedNode & { readonly labels: NodeLabels; readonly ima
 /** The remaining parts of a topology, and the nodes to create. */
 export interface RebuildContext {
   readonly engine: Engine;
-  readonly owner: TopologyLabels;
+  readonly topologyLabels: TopologyLabels;
   readonly image: string;
-  readonly settings: ContainerSettings;
+  readonly containerSettings: ContainerSettings;
   /** The containers of the nodes that still have one, and the holder of a shared network. */
-  readonly rows: readonly ContainerRow[];
-  readonly holder: ContainerRow | undefined;
+  readonly existingContainers: readonly ContainerSummary[];
+  readonly networkHolder: ContainerSummary | undefined;
   readonly nodes: readonly NodeToRecreate[];
   readonly operation: OperationContext;
 }
@@ -57,7 +57,7 @@ export interface RebuildContext {
 /** How a new container joins the others. */
 type NetworkOptionsFactory = (
   node: NodeToRecreate,
-) => Pick<Parameters<typeof createContainer>[1], 'network' | 'publish' | 'joinNetworkOf'>;
+) => Pick<Parameters<typeof createContainer>[1], 'network' | 'publishedPorts' | 'joinNetworkOf'>;
 
 /**
  * The container settings that a topology was created with. The current settings are used only for values that nothing
@@ -67,8 +67,8 @@ type NetworkOptionsFactory = (
 export async function readOriginalContainerSettings(
   monitor: NodeProvisioner,
   orphans: readonly OrphanedNode[],
-  [existingContainer]: readonly ContainerRow[],
-  networkHolder: ContainerRow | undefined,
+  [existingContainer]: readonly ContainerSummary[],
+  networkHolder: ContainerSummary | undefined,
 ): Promise<ContainerSettings> {
   const storedSettings = orphans.find(({ settings }) => settings)?.settings;
   const currentSettings = monitor.containerSettings();
@@ -84,12 +84,12 @@ export async function readOriginalContainerSettings(
 
 /** Creates the topology's network unless it exists. @returns its id @throws Failure, Cancelled */
 export async function ensureTopologyNetwork(rebuild: RebuildContext): Promise<string> {
-  const { engine, owner, settings, operation } = rebuild;
+  const { engine, topologyLabels: owner, containerSettings: settings, operation } = rebuild;
   const networks = await listTopologyNetworks(engine, operation.signal);
   const existingNetwork = networks.find(({ labels }) => labels[LABEL.topology] === owner.topology);
   if (existingNetwork && !existingNetwork.isInternal) return existingNetwork.id;
   if (existingNetwork) await removeNetwork(engine, existingNetwork.id, operation.signal);
-  operation.step(text('Creating the network {0}', owner.name));
+  operation.reportStep(text('Creating the network {0}', owner.name));
   const options = {
     name: owner.name,
     labels: buildTopologyLabels(owner),
@@ -103,22 +103,34 @@ export async function setUpNodeAddresses(
   rebuild: RebuildContext,
   networkId: string,
 ): Promise<NetworkOptionsFactory> {
-  const { engine, owner, rows, nodes, settings, operation } = rebuild;
+  const {
+    engine,
+    topologyLabels: owner,
+    existingContainers: rows,
+    nodes,
+    containerSettings: settings,
+    operation,
+  } = rebuild;
   const reachableRows = rows.flatMap((row) =>
-    row.labels && !row.facts.machineIsAway ? [{ ...row, labels: row.labels }] : [],
+    row.nodeLabels && !row.facts.isMachineUnreachable ? [{ ...row, nodeLabels: row.nodeLabels }] : [],
   );
   const nodesToAddress = [
     ...reachableRows.map((row) => ({
-      ...row.labels,
-      access: row.facts.id,
+      ...row.nodeLabels,
+      volumeContainerId: row.facts.id,
       address: row.facts.ip,
       isRunning: isContainerRunningOrPaused(row),
     })),
-    ...nodes.map(({ labels, access }) => ({ ...labels, access, address: undefined, isRunning: false })),
+    ...nodes.map(({ labels, volumeContainerId }) => ({
+      ...labels,
+      volumeContainerId,
+      address: undefined,
+      isRunning: false,
+    })),
   ]
     .sort((a, b) => a.index - b.index)
     .map((node) => ({ ...node, isSentinel: node.role === 'sentinel' }));
-  const unreachableAddresses = rows.flatMap(({ facts }) => (facts.machineIsAway ? [facts.ip] : []));
+  const unreachableAddresses = rows.flatMap(({ facts }) => (facts.isMachineUnreachable ? [facts.ip] : []));
   const addresses = await assignNodeAddresses(
     engine,
     owner.name,
@@ -126,7 +138,9 @@ export async function setUpNodeAddresses(
     unreachableAddresses,
     operation.signal,
   );
-  for (const { facts, labels } of reachableRows.filter((row) => !isContainerRunningOrPaused(row))) {
+  for (const { facts, nodeLabels: labels } of reachableRows.filter(
+    (row) => !isContainerRunningOrPaused(row),
+  )) {
     const address = addresses.get(labels.port);
     if (facts.ip === address && !isAttachedToReplacedNetwork(facts, { id: networkId, name: owner.name }))
       continue;
@@ -135,7 +149,7 @@ export async function setUpNodeAddresses(
   }
   return ({ labels: { node, port } }) => ({
     network: { name: owner.name, ip: addresses.get(port), aliases: [node] },
-    publish: [{ port, hostIp: settings.publishOn }],
+    publishedPorts: [{ port, hostIp: settings.publishOn }],
   });
 }
 
@@ -148,7 +162,13 @@ export async function setUpSharedNetwork(
   rebuild: RebuildContext,
   networkId: string,
 ): Promise<NetworkOptionsFactory> {
-  const { engine, owner, rows, holder, operation } = rebuild;
+  const {
+    engine,
+    topologyLabels: owner,
+    existingContainers: rows,
+    networkHolder: holder,
+    operation,
+  } = rebuild;
   const isHolderUsable =
     holder?.facts.networkName &&
     !isAttachedToReplacedNetwork(holder.facts, { id: networkId, name: owner.name });
@@ -157,18 +177,27 @@ export async function setUpSharedNetwork(
     ({ networkContainerId }) => !isHolderUsable || (networkContainerId ?? holderId) !== holderId,
   )) {
     await operation.assertLockHeld?.();
-    operation.step(text('Recreating {0}', facts.name));
-    await recreateInHolderNetwork(engine, facts.id, holderId);
+    operation.reportStep(text('Recreating {0}', facts.name));
+    await recreateInSharedNetwork(engine, facts.id, holderId);
   }
   return () => ({ joinNetworkOf: holderId });
 }
 
 async function replaceNetworkHolder(rebuild: RebuildContext): Promise<string> {
-  const { engine, owner, image, settings, rows, holder, nodes, operation } = rebuild;
-  operation.step(text('Recreating {0}', networkHolderName(owner.name)));
+  const {
+    engine,
+    topologyLabels: owner,
+    image,
+    containerSettings: settings,
+    existingContainers: rows,
+    networkHolder: holder,
+    nodes,
+    operation,
+  } = rebuild;
+  operation.reportStep(text('Recreating {0}', networkHolderName(owner.name)));
   await ensureImage(engine, image, operation);
   if (holder) await removeContainer(engine, holder.facts.id);
-  const nodeLabels = [...rows, ...nodes].flatMap(({ labels }) => labels ?? []);
+  const nodeLabels = [...rows.flatMap((row) => row.nodeLabels ?? []), ...nodes.map((node) => node.labels)];
   const topology = { ...owner, machine: nodeLabels[0]?.machine };
   const ports = await chooseSharedNetworkPorts(engine, nodeLabels);
   const options = { topology, image, network: owner.name, ports, publishOn: settings.publishOn };
@@ -177,7 +206,7 @@ async function replaceNetworkHolder(rebuild: RebuildContext): Promise<string> {
 
 /** Creates the containers of the missing nodes, without starting them. @throws Failure, Cancelled */
 export async function recreateNodeContainers(
-  { engine, nodes, settings, operation }: RebuildContext,
+  { engine, nodes, containerSettings: settings, operation }: RebuildContext,
   networkOptionsFor: NetworkOptionsFactory,
 ): Promise<void> {
   const { signal } = operation;
@@ -186,12 +215,12 @@ export async function recreateNodeContainers(
     const server = await readServerVersion(engine, image, signal);
     const imageStartOptions = await readImageStartOptions(engine, image, signal);
     await operation.assertLockHeld?.();
-    operation.step(text('Recreating {0}', labels.node));
+    operation.reportStep(text('Recreating {0}', labels.node));
     // The tag may mean another release than when the node last ran.
     if (!node.isSentinel)
       await editContainerFile(
         engine,
-        node.access,
+        node.volumeContainerId,
         DATA_CONF_PATH,
         (conf) => withBusProtectedModeAdapted(conf, server),
         signal,

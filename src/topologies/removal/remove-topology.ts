@@ -1,18 +1,21 @@
-import { type ContainerRow, findSharedNetworkContainer } from '../../core/docker/containers/container-row';
+import {
+  type ContainerSummary,
+  findSharedNetworkContainer,
+} from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { engineConnectionProblemOf } from '../../core/docker/engine-errors';
 import { listTopologyNetworks, removeNetwork } from '../../core/docker/networks/networks';
 import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { revokeWorkLeases } from '../../core/locks/work-lease';
+import { revokeOperationLeases } from '../../core/locks/operation-lease';
 import { causeOptionsOf, Failure } from '../../core/model/failure';
 import { swarmMachinesOf } from '../../core/model/machines';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { LABEL } from '../../core/stored/labels';
-import type { Work } from '../nodes/task';
-import { forEachLimit, settleAll } from '../nodes/wait';
+import type { OperationScope } from '../nodes/operation-scope';
+import { awaitAllThenThrow, forEachLimit } from '../nodes/wait';
 
 /** The topology was removed, except for its parts on machines of a Swarm that do not respond. */
 export class PartialRemovalFailure extends Failure {
@@ -34,25 +37,28 @@ export class PartialRemovalFailure extends Failure {
  * after a failure, running it again continues where it stopped.
  * @throws PartialRemovalFailure, Failure
  */
-export async function removeTopology({ monitor, operation }: Work, topologyId: string): Promise<void> {
+export async function removeTopology(
+  { monitor, operation }: OperationScope,
+  topologyId: string,
+): Promise<void> {
   const engine = await monitor.connect();
   const topology = monitor.store.get(topologyId);
   if (topology) assertRemovable(topology);
   try {
     await removeTopologyResources(engine, topologyId, async (name) => {
       await operation.assertLockHeld?.();
-      operation.step(text('Removing {0}', name));
+      operation.reportStep(text('Removing {0}', name));
     });
   } catch (error) {
     await monitor.relistAfterOperation();
     const { name = '', nodes = [] } = monitor.store.get(topologyId) ?? {};
     const machines = swarmMachinesOf(nodes);
-    const hasReachableNode = nodes.some(({ container }) => !container?.machineIsAway);
+    const hasReachableNode = nodes.some(({ container }) => !container?.isMachineUnreachable);
     if (machines.length === 0 || hasReachableNode || engineConnectionProblemOf(error) === undefined)
       throw error;
     throw new PartialRemovalFailure(name, machines, error);
   }
-  await monitor.relist();
+  await monitor.relistTopologies();
   const remainingTopology = monitor.store.get(topologyId);
   if (remainingTopology && remainingTopology.nodes.length > 0)
     throw new Failure(text('{0} was not removed completely', remainingTopology.name), {
@@ -79,12 +85,12 @@ export async function removeTopologyResources(
   const containers = (await listTopologyContainers(engine)).filter(
     (container) => container.rawLabels[LABEL.topology] === topologyId,
   );
-  const remove = (rows: readonly ContainerRow[]) =>
+  const remove = (rows: readonly ContainerSummary[]) =>
     forEachLimit(rows, MAX_CONCURRENT_REMOVALS, async (container) => {
       await beforeContainerRemoval?.(container.facts.name);
       await removeContainer(engine, container.facts.id);
     });
-  const reachable = containers.filter(({ facts }) => !facts.machineIsAway);
+  const reachable = containers.filter(({ facts }) => !facts.isMachineUnreachable);
   const networkHolder = findSharedNetworkContainer(reachable, topologyId);
   const otherContainers = reachable.filter((container) => container !== networkHolder);
   // With all its ports, the holder takes longest. But Podman does not remove it while others share its network.
@@ -96,8 +102,8 @@ export async function removeTopologyResources(
   const [volumes, networks] = await Promise.all([listTopologyVolumes(engine), listTopologyNetworks(engine)]);
   const ofThisTopology = <T extends { labels: Readonly<Record<string, string>> }>(rows: readonly T[]) =>
     rows.filter((r) => r.labels[LABEL.topology] === topologyId);
-  const unreachable = containers.filter(({ facts }) => facts.machineIsAway);
-  await settleAll([
+  const unreachable = containers.filter(({ facts }) => facts.isMachineUnreachable);
+  await awaitAllThenThrow([
     forEachLimit(unreachable.length > 0 ? [] : ofThisTopology(networks), 1, (network) =>
       removeNetwork(engine, network.id, undefined, network.name),
     ),
@@ -109,7 +115,7 @@ export async function removeTopologyResources(
     return removeTopologyResources(engine, topologyId, beforeContainerRemoval);
   }
   for (const { name } of await listActivityVolumes(engine, topologyId)) await removeVolume(engine, name);
-  await revokeWorkLeases(engine, topologyId);
+  await revokeOperationLeases(engine, topologyId);
 }
 
 /** @throws Failure if the topology was created elsewhere */

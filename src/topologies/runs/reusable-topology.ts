@@ -3,34 +3,34 @@ import type { Application } from '../../core/application';
 import { inspectImage } from '../../core/docker/images/images';
 import { isFreeOnIpv6Loopback } from '../../core/docker/networks/ports';
 import {
-  readReuseOffers,
-  type TopologyReuseOffer,
-  writeReuseOffer,
-} from '../../core/docker/records/reuse-offers';
-import { LeaseTaken } from '../../core/locks/lease';
+  readIdleMarkers,
+  type TopologyIdleMarker,
+  writeIdleMarker,
+} from '../../core/docker/records/idle-markers';
+import { LeaseTakenError } from '../../core/locks/lease';
 import { errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
 import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { withFreePorts } from '../create/create';
-import { movedPortFields } from '../create/wanted-ports';
+import { reassignedPortFields } from '../create/wanted-ports';
 import { interruptedDrillRemarks } from '../find-topologies';
 import { createNodeHandles } from '../nodes/node-handle';
 import { isExpectedError, wrapServerError } from '../nodes/server-errors';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { ensureImage, readServerVersion } from '../servers/inspect-image';
 import {
   assertAllNodesRunning,
   assertNodeUnused,
   changedSinceCreationFailure,
-  emptyTopology,
-  type NodeSetupState,
+  configStateWithoutSecrets,
+  flushTopology,
+  type NodeConfigState,
   type RunningTopology,
-  readNodeSetupState,
+  readNodeConfigState,
   resetServerStatistics,
-  restoreNodeSetup,
-  setupWithoutSecrets,
+  restoreNodeConfig,
 } from '../temporary/reset-topology';
 import { UNCANCELABLE_OPERATION } from './run-cleanup';
 import {
@@ -53,13 +53,13 @@ export interface ReuseRequest extends Omit<TemporaryTopologyRequest, 'avoidedFir
 
 /** A topology as a run receives it. */
 interface TopologyBaseline extends RunningTopology {
-  readonly setups: readonly NodeSetupState[];
+  readonly nodeSetupStates: readonly NodeConfigState[];
 }
 
 const digestOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
-const setupDigest = ({ spec, setups }: TopologyBaseline): string =>
-  digestOf([Object.entries(spec).sort(), setups.map(setupWithoutSecrets)]);
+const setupDigest = ({ spec, nodeSetupStates: setups }: TopologyBaseline): string =>
+  digestOf([Object.entries(spec).sort(), setups.map(configStateWithoutSecrets)]);
 
 /**
  * Like {@link createTemporaryTopology}, but takes the topology of an earlier run with the same request if that is proven to be as
@@ -73,7 +73,7 @@ export async function reuseOrCreateTopology(
 ): Promise<TemporaryTopology> {
   const {
     spec,
-    ports,
+    portRequirements: ports,
     acceptsAnyName,
     leavesFirstHostPortFree = false,
     password,
@@ -82,12 +82,12 @@ export async function reuseOrCreateTopology(
   } = reuseRequest;
   const engine = await app.monitor.connect();
   await ensureImage(engine, spec.image, operation);
-  const [{ id: image }, offers] = await Promise.all([
+  const [{ id: image }, idleMarkers] = await Promise.all([
     inspectImage(engine, spec.image, operation.signal),
-    readReuseOffers(engine),
+    readIdleMarkers(engine),
   ]);
   const specFields = Object.entries({ ...spec, name: acceptsAnyName || spec.name }).sort();
-  const engineIdentity = [engine.id, engine.machines, app.monitor.containerSettings()];
+  const engineIdentity = [engine.id, engine.respondingMachineNames, app.monitor.containerSettings()];
   const requestDigest = digestOf([
     app.version,
     image,
@@ -105,17 +105,17 @@ export async function reuseOrCreateTopology(
       const { name } = baseline.spec;
       try {
         if (!(await topology.isStillOwned())) return topology.release();
-        removalOperation.step(text('Emptying {0} for the next run', name));
+        removalOperation.reportStep(text('Emptying {0} for the next run', name));
         await resetToBaseline(app, topology.id, baseline, removalOperation.signal);
         const expiresAt = Date.now() + MAX_REUSABLE_IDLE_MINUTES * 60_000;
         const setupHash = setupDigest(baseline);
-        await writeReuseOffer(engine, {
+        await writeIdleMarker(engine, {
           topology: topology.id,
           name,
-          image,
-          request: requestDigest,
-          setup: setupHash,
-          until: expiresAt,
+          imageId: image,
+          requestHash: requestDigest,
+          initialConfigHash: setupHash,
+          expiresAt,
         });
       } catch (error) {
         await topology.remove(removalOperation);
@@ -127,25 +127,30 @@ export async function reuseOrCreateTopology(
 
   // A program that has used a topology between runs would go on with its replacement at the same address.
   const avoidedFirstPorts: number[] = [];
-  const lacksPorts = (one: Spec | undefined): boolean => movedPortFields(spec, ports, one ?? spec).length > 0;
-  const lacksPreferredPorts = ({ topology }: TopologyReuseOffer): boolean =>
+  const lacksPorts = (one: Spec | undefined): boolean =>
+    reassignedPortFields(spec, ports, one ?? spec).length > 0;
+  const lacksPreferredPorts = ({ topology }: TopologyIdleMarker): boolean =>
     lacksPorts(app.monitor.store.get(topology)?.spec);
-  const matchingOffers = offers
-    .filter((one) => one.request === requestDigest && one.until > Date.now())
+  const matchingIdleMarkers = idleMarkers
+    .filter((one) => one.requestHash === requestDigest && one.expiresAt > Date.now())
     .sort((a, b) => Number(lacksPreferredPorts(a)) - Number(lacksPreferredPorts(b)));
-  for (const offer of matchingOffers) {
+  for (const idleMarker of matchingIdleMarkers) {
     // That topology was created while the preferred ports were taken, and they are free now.
-    if (lacksPreferredPorts(offer) && !lacksPorts(await withFreePorts(app, spec))) break;
+    if (lacksPreferredPorts(idleMarker) && !lacksPorts(await withFreePorts(app, spec))) break;
     try {
-      const { preparationResult, ...topology } = await adoptTemporaryTopology(app, offer, operation, () =>
-        verifyUnchangedAndEmpty(app, offer, password, operation).finally(() => {
-          const firstPort = app.monitor.store.get(offer.topology)?.spec?.firstPort;
-          if (firstPort !== undefined) avoidedFirstPorts.push(firstPort);
-        }),
+      const { preparationResult, ...topology } = await adoptTemporaryTopology(
+        app,
+        idleMarker,
+        operation,
+        () =>
+          verifyUnchangedAndEmpty(app, idleMarker, password, operation).finally(() => {
+            const firstPort = app.monitor.store.get(idleMarker.topology)?.spec?.firstPort;
+            if (firstPort !== undefined) avoidedFirstPorts.push(firstPort);
+          }),
       );
       return withReuseOnRemove(topology, preparationResult);
     } catch (error) {
-      if (!(error instanceof LeaseTaken)) onNotReused(whyNotReused(offer.name, error));
+      if (!(error instanceof LeaseTakenError)) onNotReused(whyNotReused(idleMarker.name, error));
     }
   }
 
@@ -177,7 +182,7 @@ function whyNotReused(name: string, error: unknown): Text {
 }
 
 async function readRunningTopology(app: Application, id: string): Promise<RunningTopology> {
-  await app.monitor.relist();
+  await app.monitor.relistTopologies();
   const topology = requireTopologyExists(app.monitor.store.get(id));
   assertAllNodesRunning(topology);
   if (topology.state !== 'complete' || interruptedDrillRemarks(app, id).length > 0)
@@ -191,7 +196,10 @@ async function readRunningTopology(app: Application, id: string): Promise<Runnin
 
 async function readBaseline(app: Application, id: string): Promise<TopologyBaseline> {
   const runningTopology = await readRunningTopology(app, id);
-  return { ...runningTopology, setups: await settleAll(runningTopology.nodes.map(readNodeSetupState)) };
+  return {
+    ...runningTopology,
+    nodeSetupStates: await awaitAllThenThrow(runningTopology.nodes.map(readNodeConfigState)),
+  };
 }
 
 async function resetToBaseline(
@@ -203,31 +211,33 @@ async function resetToBaseline(
   const { spec, nodes } = await readRunningTopology(app, id);
   if (nodes.length !== baseline.nodes.length)
     throw changedSinceCreationFailure(spec.name, 'nodes were added or removed');
-  await settleAll(nodes.map((node, i) => restoreNodeSetup(node, requireTopologyExists(baseline.setups[i]))));
-  await emptyTopology({ spec, nodes }, signal);
+  await awaitAllThenThrow(
+    nodes.map((node, i) => restoreNodeConfig(node, requireTopologyExists(baseline.nodeSetupStates[i]))),
+  );
+  await flushTopology({ spec, nodes }, signal);
 }
 
 /** Anything may have happened to the topology since the last run emptied it. */
 async function verifyUnchangedAndEmpty(
   app: Application,
-  offer: TopologyReuseOffer,
+  idleMarker: TopologyIdleMarker,
   password: string | undefined,
   operation: OperationContext,
 ): Promise<TopologyBaseline> {
-  const { topology: id, name } = offer;
-  operation.step(text('Checking {0}', name));
+  const { topology: id, name } = idleMarker;
+  operation.reportStep(text('Checking {0}', name));
   const baseline = await readBaseline(app, id);
-  if (setupDigest(baseline) !== offer.setup)
+  if (setupDigest(baseline) !== idleMarker.initialConfigHash)
     throw changedSinceCreationFailure(name, 'it was changed or restarted');
   if (password !== undefined && password !== (await app.monitor.credentials.loginOf(id, 'app'))?.password)
     throw new Failure(text('{0} has a different password', name));
-  const isLocal = (await app.monitor.connect()).local;
+  const isLocal = (await app.monitor.connect()).isLocal;
   for (const { container } of isLocal ? (app.monitor.store.get(id)?.nodes ?? []) : []) {
-    const port = container?.publishedOn === '127.0.0.1' ? container.publishedPort : undefined;
+    const port = container?.publishedHostIp === '127.0.0.1' ? container.publishedPort : undefined;
     if (port !== undefined && !(await isFreeOnIpv6Loopback(port)))
       throw changedSinceCreationFailure(name, `another program listens on [::1]:${port}`);
   }
-  await settleAll(baseline.nodes.map((node) => assertNodeUnused(node, operation.signal)));
-  await emptyTopology(baseline, operation.signal);
+  await awaitAllThenThrow(baseline.nodes.map((node) => assertNodeUnused(node, operation.signal)));
+  await flushTopology(baseline, operation.signal);
   return baseline;
 }

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
-import type { TopologyReuseOffer } from '../../core/docker/records/reuse-offers';
+import type { TopologyIdleMarker } from '../../core/docker/records/idle-markers';
 import { readTemporaryTopologies, removeTemporaryMarkers } from '../../core/docker/records/temporary-marks';
 import { hasVolume, removeVolume } from '../../core/docker/volumes/volumes';
-import { LeaseLost, LeaseTaken } from '../../core/locks/lease';
+import { LeaseLostError, LeaseTakenError } from '../../core/locks/lease';
 import { NAT_MAP_VARIABLE } from '../../core/model/client-environment';
 import { allAddressMappings } from '../../core/model/connection-info';
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
@@ -49,7 +49,7 @@ import {
 export interface TemporaryTopology {
   readonly id: string;
   readonly name: string;
-  readonly access: ProgramConnectionSettings;
+  readonly connectionSettings: ProgramConnectionSettings;
   /** Whether its servers announce addresses that do not work on this machine. */
   readonly needsAddressMap: boolean;
   /** Describes what will not work in this topology. */
@@ -57,7 +57,7 @@ export interface TemporaryTopology {
   /** Removes the topology and its data. @throws Failure; the next run that creates a topology retries the removal */
   remove(operation: OperationContext): Promise<void>;
   /** Makes it an ordinary, permanent topology instead of removing it. @throws Failure */
-  keep(): Promise<void>;
+  makePermanent(): Promise<void>;
 }
 
 /** A temporary topology that can be left to the next run. */
@@ -77,7 +77,7 @@ export interface LeasedTopology extends TemporaryTopology {
 
 export interface TemporaryTopologyRequest {
   readonly spec: Spec;
-  readonly ports: PortRequirements;
+  readonly portRequirements: PortRequirements;
   /** The password that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
   readonly seed?: SeedData | undefined;
@@ -100,7 +100,7 @@ export async function createTemporaryTopology(
   request: TemporaryTopologyRequest,
   operation: OperationContext,
 ): Promise<LeasedTopology> {
-  const { ports, password, seed } = request;
+  const { portRequirements: ports, password, seed } = request;
   const spec = await withImageForSeed(request.spec, seed);
   const secrets = createSecrets(spec, password);
   const loadData = await createSeedLoader(app, seed);
@@ -125,8 +125,8 @@ export async function createTemporaryTopology(
   await assertRequiredPortsFree(app, spec, ports);
   await ensureImage(engine, spec.image, operation);
   const id = randomUUID();
-  const options = { id, loadData, temporary: true };
-  return withRunLease(app, { topology: id, image: spec.image }, cleanupDone, operation, () =>
+  const options = { id, loadData, isTemporary: true };
+  return withRunLease(app, { topology: id, imageId: spec.image }, cleanupDone, operation, () =>
     createOnFreePorts(app, { ...request, spec }, operation, secrets, options),
   );
 }
@@ -140,10 +140,10 @@ type PreparedTopology<T> = LeasedTopology & { readonly preparationResult: T };
  */
 export const adoptTemporaryTopology = <T>(
   app: Application,
-  offer: TopologyReuseOffer,
+  idleMarker: TopologyIdleMarker,
   operation: OperationContext,
   prepare: () => Promise<T>,
-): Promise<PreparedTopology<T>> => withRunLease(app, offer, removeDueLeftovers(app), operation, prepare);
+): Promise<PreparedTopology<T>> => withRunLease(app, idleMarker, removeDueLeftovers(app), operation, prepare);
 
 /** Removes the topologies of killed processes, and unused ones whose time is up. */
 const removeDueLeftovers = (app: Application): Promise<unknown> =>
@@ -152,7 +152,7 @@ const removeDueLeftovers = (app: Application): Promise<unknown> =>
   );
 
 /** A topology that is about to be created, or an unused one with the volume that offers it. */
-type LeaseTarget = Pick<TopologyReuseOffer, 'topology' | 'image'> & { readonly volume?: string };
+type LeaseTarget = Pick<TopologyIdleMarker, 'topology' | 'imageId'> & { readonly volume?: string };
 
 /**
  * Takes the lease on a topology, and begins to prepare the topology while the lease is being pinned.
@@ -171,7 +171,7 @@ async function leaseAndPrepare<T>(
   try {
     const lease = await takeRunLease(engine, target, signal, async () => {
       if (volume !== undefined) {
-        if (!(await hasVolume(engine, volume))) throw new LeaseTaken(RUN_LEASE_HOLDER);
+        if (!(await hasVolume(engine, volume))) throw new LeaseTakenError(RUN_LEASE_HOLDER);
         await removeVolume(engine, volume);
       }
       preparation = prepare();
@@ -204,7 +204,7 @@ async function withRunLease<T>(
       await lease.assertHeld();
       return true;
     } catch (error) {
-      if (!(error instanceof LeaseLost)) throw error;
+      if (!(error instanceof LeaseLostError)) throw error;
       // A prune takes the lease away too.
       return (await readTemporaryTopologies(engine)).has(id);
     }
@@ -245,11 +245,11 @@ async function withRunLease<T>(
     return {
       id,
       name,
-      access,
+      connectionSettings: access,
       needsAddressMap,
       warning,
       remove,
-      keep,
+      makePermanent: keep,
       isStillOwned,
       release,
       preparationResult,
@@ -263,7 +263,12 @@ async function withRunLease<T>(
 
 async function createOnFreePorts(
   app: Application,
-  { spec, ports, avoidedFirstPorts = [], leavesFirstHostPortFree }: TemporaryTopologyRequest,
+  {
+    spec,
+    portRequirements: ports,
+    avoidedFirstPorts = [],
+    leavesFirstHostPortFree,
+  }: TemporaryTopologyRequest,
   operation: OperationContext,
   secrets: TopologySecrets,
   options: CreationOptions,

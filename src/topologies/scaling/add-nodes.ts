@@ -3,7 +3,7 @@ import { listTopologyContainers } from '../../core/docker/containers/list-contai
 import type { Engine } from '../../core/docker/engine';
 import { startServerContainer } from '../../core/docker/servers/start-server';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { takeWorkLease } from '../../core/locks/work-lease';
+import { takeOperationLease } from '../../core/locks/operation-lease';
 import { startupOnlyConfigLines } from '../../core/model/config/server-settings';
 import { Failure, nothingChangedFailure, throwIfCancelled } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
@@ -19,21 +19,21 @@ import { checkSwarmNetwork } from '../create/check-network';
 import { rollBackCreation } from '../create/create-topology';
 import { connectToNewNode, launchNodes } from '../create/launch-nodes';
 import { planNode } from '../create/plan-topology';
-import { releaseHolds } from '../holds/release-holds';
 import { createNodeHandles } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
 import { readServerSettings } from '../nodes/server-settings';
-import type { Task, Work } from '../nodes/task';
+import { releasePromotionBlocks } from '../promotion-blocks/release-promotion-blocks';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { imageIdOf, readContainerImageName } from '../servers/running-image';
 import { loadCertificateIssuer } from '../tls/topology-certificates';
 import { allocateNewNodeAddresses } from './allocate-addresses';
 import { findMasterToCopySettingsFrom, joinNewNodes } from './join-nodes';
 import {
-  describeAdditionObstacle,
   type NodeAdditionPlan,
   type NodeAdditionRequest,
   planAddition,
+  whyCannotAddNodes,
 } from './plan-addition';
 import { mayHaveLastDataCopy } from './plan-removal';
 import { forgetAndRemoveNodes, listNodesOfAddition } from './remove-node';
@@ -51,18 +51,18 @@ interface AdditionOptions {
  * @throws Failure with the step, the node and the cause; Cancelled
  */
 export async function addNodes(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   plan: NodeAdditionPlan,
   { willReceiveSlots = false }: AdditionOptions = {},
 ): Promise<Text[]> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
   // New nodes copy the settings of their peers, which an interrupted restart may have left changed.
-  await releaseHolds(work, plan.topologyId);
-  const topology = await monitor.query(plan.topologyId);
-  const obstacle = describeAdditionObstacle(topology, plan.request);
+  await releasePromotionBlocks(scope, plan.topologyId);
+  const topology = await monitor.queryNodesOrThrow(plan.topologyId);
+  const obstacle = whyCannotAddNodes(topology, plan.request);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
-  const masterId = plan.request.kind === 'replica' ? plan.request.of : undefined;
+  const masterId = plan.request.kind === 'replica' ? plan.request.masterId : undefined;
   const settingsSourceNode = findMasterToCopySettingsFrom(topology, masterId);
   const image = await imageOfPeer(engine, settingsSourceNode, plan.spec, operation.signal);
   await ensureImage(engine, image, operation);
@@ -70,12 +70,14 @@ export async function addNodes(
   const connections: NodeConnection[] = [];
   let joinedContainerIds: string[] = [];
   let remarks: Text[];
-  const lease = await takeWorkLease(engine, topology.id, monitor.log);
+  const lease = await takeOperationLease(engine, topology.id, monitor.log);
   monitor.beginAdding(additionId);
   try {
     const secrets = {
       ...(await monitor.credentials.secretsOf(topology.id)),
-      ...(topology.spec?.tls && { issuer: await loadCertificateIssuer(monitor, topology, operation.signal) }),
+      ...(topology.spec?.tls && {
+        certificateIssuer: await loadCertificateIssuer(monitor, topology, operation.signal),
+      }),
     };
     const inheritedLines = settingsSourceNode
       ? startupOnlyConfigLines(await readServerSettings(await monitor.connectionTo(settingsSourceNode.id)))
@@ -87,16 +89,20 @@ export async function addNodes(
     const nodeTimeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
     const configuredSpec = { ...spec, extraConfig: [...spec.extraConfig, ...inheritedLines] };
     const nodes = addressedNodes.map((addressedNode) =>
-      planNode(addressedNode, { id: topologyId, spec: configuredSpec, secrets, server }, nodeTimeoutMs),
+      planNode(
+        addressedNode,
+        { id: topologyId, spec: configuredSpec, secrets, serverVersion: server },
+        nodeTimeoutMs,
+      ),
     );
     const launchOptions = {
       ...plan,
       image,
       nodes,
       start: imageStartOptions,
-      containers: containerSettings,
+      containerSettings,
       additionId,
-      creator: lease.creator,
+      creatorLease: lease.creator,
     };
     const newNodes = await launchNodes(engine, launchOptions, secrets, operation, connections);
     const respondingNodes = topology.nodes.filter((node) => observedRole(node) !== undefined);
@@ -107,15 +113,15 @@ export async function addNodes(
       operation,
     );
     await operation.assertLockHeld?.();
-    remarks = await joinNewNodes({ ...work, topology }, newNodes, plan.spec, {
+    remarks = await joinNewNodes({ ...scope, topology }, newNodes, plan.spec, {
       of: masterId,
       slotsFollow: willReceiveSlots,
     });
     throwIfCancelled(operation.signal);
     joinedContainerIds = newNodes.map((m) => m.containerId);
   } catch (error) {
-    operation.step(text('Cleaning up'));
-    const silentOperation = { ...operation, signal: NEVER_ABORTED, step: () => {} };
+    operation.reportStep(text('Cleaning up'));
+    const silentOperation = { ...operation, signal: NEVER_ABORTED, reportStep: () => {} };
     await rollBackCreation(
       () => removeNodesOfAddition({ monitor, topology, operation: silentOperation }, additionId),
       error,
@@ -155,20 +161,20 @@ async function imageOfPeer(
  * @throws Failure, Cancelled
  */
 export async function finishInterruptedAddition(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   nodeId: string,
 ): Promise<Text[]> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  await monitor.relist();
+  await monitor.relistTopologies();
   const joiningEntry = monitor.store.findJoiningNode(nodeId);
   if (!joiningEntry) throw new Failure(text('This node no longer exists.'));
-  const { addition, container, name, planned: plannedCount } = joiningEntry.node;
+  const { additionId: addition, container, name, plannedNodeCount: plannedCount } = joiningEntry.node;
   const topology = (await monitor.queryNodes(joiningEntry.topology.id)) ?? joiningEntry.topology;
-  const nodes = (topology.joining ?? []).filter((n) => n.addition === addition);
+  const nodes = (topology.joiningNodes ?? []).filter((n) => n.additionId === addition);
   // The labels of the new containers have the spec of the topology after the addition.
   const rows = await listTopologyContainers(engine);
-  const spec = rows.find(({ facts }) => facts.id === container.id)?.labels?.spec;
+  const spec = rows.find(({ facts }) => facts.id === container.id)?.nodeLabels?.spec;
   if (!spec) throw new Failure(text('The role of {0} is unknown', name));
   if (nodes.length < plannedCount)
     throw new Failure(
@@ -189,14 +195,14 @@ export async function finishInterruptedAddition(
     const caCertificate = await monitor.credentials.caCertificateOf(topology.id);
     const newNodes = [];
     for (const node of nodes) {
-      operation.step(text('Starting {0}', node.name));
+      operation.reportStep(text('Starting {0}', node.name));
       await startServerContainer(engine, node.container.id, operation.signal);
       newNodes.push(
-        connectToNewNode(engine, { ...node, role: node.intended }, secrets, connections, caCertificate),
+        connectToNewNode(engine, { ...node, role: node.intendedRole }, secrets, connections, caCertificate),
       );
     }
     await operation.assertLockHeld?.();
-    remarks = await joinNewNodes({ ...work, topology }, newNodes, spec);
+    remarks = await joinNewNodes({ ...scope, topology }, newNodes, spec);
     joinedContainerIds = newNodes.map((m) => m.containerId);
   } catch (error) {
     throw wrapServerError(text('The new nodes could not join {0}', topology.name), error);
@@ -216,10 +222,10 @@ export async function prepareNodeAddition(
   request: NodeAdditionRequest,
 ): Promise<NodeAdditionPlan> {
   const engine = await monitor.connect();
-  const topology = await monitor.query(topologyId);
+  const topology = await monitor.queryNodesOrThrow(topologyId);
   const cannotAddFailure = (why: Failure['what']) =>
     new Failure(text('No nodes can be added to {0} now: {1}', topology.name, why));
-  const obstacle = describeAdditionObstacle(topology, request);
+  const obstacle = whyCannotAddNodes(topology, request);
   if (obstacle) throw cannotAddFailure(obstacle);
   const plan = planAddition(topology, request, await allocateNewNodeAddresses(engine, topology, request));
   if (plan.kind === 'cannot') throw cannotAddFailure(plan.why);
@@ -231,9 +237,12 @@ export async function prepareNodeAddition(
  * @throws Failure, also if another window has finished it or if one of its nodes may have the only copy of some data;
  *   Cancelled
  */
-export async function removeUnfinishedAddition(task: Task, additionId: string): Promise<void> {
-  const { monitor, topology } = task;
-  await monitor.relist();
+export async function removeUnfinishedAddition(
+  topologyScope: TopologyOperationScope,
+  additionId: string,
+): Promise<void> {
+  const { monitor, topology } = topologyScope;
+  await monitor.relistTopologies();
   const createdNodes = await listNodesOfAddition(await monitor.connect(), additionId);
   const joinedNodes = monitor.store.get(topology.id)?.nodes ?? [];
   const joinedNode = joinedNodes.find(({ container }) =>
@@ -243,11 +252,14 @@ export async function removeUnfinishedAddition(task: Task, additionId: string): 
     throw nothingChangedFailure(
       text('{0} has finished joining the topology in the meantime', joinedNode.name),
     );
-  await removeNodesOfAddition(task, additionId);
+  await removeNodesOfAddition(topologyScope, additionId);
 }
 
-async function removeNodesOfAddition(task: Task, additionId: string): Promise<void> {
-  const { monitor, topology, operation } = task;
+async function removeNodesOfAddition(
+  topologyScope: TopologyOperationScope,
+  additionId: string,
+): Promise<void> {
+  const { monitor, topology, operation } = topologyScope;
   const engine = await monitor.connect();
   const createdNodes = await listNodesOfAddition(engine, additionId);
   // A window that died while it created a node may have created only its volume.
@@ -269,5 +281,5 @@ async function removeNodesOfAddition(task: Task, additionId: string): Promise<vo
       ),
     });
   if (createdNodes.length > 0)
-    await forgetAndRemoveNodes({ ...task, topology: currentTopology }, createdNodes);
+    await forgetAndRemoveNodes({ ...topologyScope, topology: currentTopology }, createdNodes);
 }

@@ -8,7 +8,7 @@ import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import type { AddressAllocation } from '../create/address-allocation';
 import { allocateSparePorts, findFreePortRangeStart, highestUsablePort } from '../create/choose-ports';
-import { describeAdditionObstacle, type NodeAdditionRequest, requestedNodeCount } from './plan-addition';
+import { type NodeAdditionRequest, requestedNodeCount, whyCannotAddNodes } from './plan-addition';
 
 /** First sentinel port for a topology without sentinels. */
 const FIRST_SENTINEL_PORT = 26_379;
@@ -24,8 +24,8 @@ export async function allocateNewNodeAddresses(
   if (sharesNetworkNamespace(topology.spec))
     return allocateSparePorts(engine, topology, isSentinels ? 'sentinels' : 'data', count);
   // A node whose container was removed still has its volume, which is named after its port.
-  const sameKindPorts = [...topology.nodes, ...(topology.missing?.nodes ?? [])]
-    .filter((n) => (n.intended === 'sentinel') === isSentinels && n.port > 0)
+  const sameKindPorts = [...topology.nodes, ...(topology.missingParts?.nodes ?? [])]
+    .filter((n) => (n.intendedRole === 'sentinel') === isSentinels && n.port > 0)
     .map((n) => n.port);
   // The numbering continues after the ports of the same kind of node.
   const firstCandidatePort = sameKindPorts.length > 0 ? Math.max(...sameKindPorts) + 1 : FIRST_SENTINEL_PORT;
@@ -34,12 +34,12 @@ export async function allocateNewNodeAddresses(
     findFreeAddresses(engine, topology, count),
   ]);
   const ports = Array.from({ length: count }, (_, i) => firstPort + i);
-  return { addresses, ports, machines: engine.machines };
+  return { addresses, ports, machines: engine.respondingMachineNames };
 }
 
 async function findFreeAddresses(
   engine: Engine,
-  { name, nodes, joining = [] }: TopologySnapshot,
+  { name, nodes, joiningNodes: joining = [] }: TopologySnapshot,
   count: number,
 ): Promise<string[]> {
   const network = nodes.find((n) => n.container?.networkName)?.container?.networkName;
@@ -70,8 +70,8 @@ export async function assertFreeAddressesForAdditions(
   const [firstRequest] = requests;
   if (!firstRequest) return;
   // What an interrupted change has left is cleaned up first.
-  const cleanedTopology = topology.unfinishedChange ? { ...topology, joining: [] } : topology;
-  const obstacle = topology.unfinishedChange ? undefined : describeAdditionObstacle(topology, firstRequest);
+  const cleanedTopology = topology.unfinishedChange ? { ...topology, joiningNodes: [] } : topology;
+  const obstacle = topology.unfinishedChange ? undefined : whyCannotAddNodes(topology, firstRequest);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
   const countNodes = (subset: readonly NodeAdditionRequest[]): number =>
     subset.reduce((sum, request) => sum + requestedNodeCount(request), 0);

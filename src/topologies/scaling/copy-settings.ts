@@ -13,7 +13,7 @@ import {
   readSentinelSetCommandsFromFile,
   readServerSettings,
 } from '../nodes/server-settings';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 /**
  * Gives a new node the settings and ACL users that a running one has now, and saves them.
@@ -28,8 +28,10 @@ export async function copySettingsToNewNode(
 ): Promise<Text[]> {
   const kind = newNode.role === 'sentinel' ? 'sentinel' : 'data';
   const sourceSettings = await readServerSettings(source.connection, kind);
-  const peerSettings = await settleAll(peers.map(({ connection }) => readServerSettings(connection, kind)));
-  const { changed, refused } = await applyServerSettings(
+  const peerSettings = await awaitAllThenThrow(
+    peers.map(({ connection }) => readServerSettings(connection, kind)),
+  );
+  const { changedNames: changed, rejectedSettings: refused } = await applyServerSettings(
     newNode.connection,
     sourceSettings,
     (name) => shouldSkipCopyingSetting(name, peerSettings),
@@ -94,7 +96,7 @@ async function saveConfig({ role, connection }: NodeHandle): Promise<void> {
 
 /** None for a sentinel, which lacks the command. */
 async function readModuleNames({ connection }: NodeHandle): Promise<string[]> {
-  const [reply] = await connection.batch([['MODULE', 'LIST']]);
+  const [reply] = await connection.runAllSettled([['MODULE', 'LIST']]);
   return parseModuleNames(reply);
 }
 
@@ -109,9 +111,9 @@ export async function copySentinelMonitorOptions(
   newNode: NodeHandle,
   masterName: string,
 ): Promise<Text[]> {
-  const { settings } = await readRemonitorCommands(source.connection, masterName, undefined);
+  const { settingCommands: settings } = await readRemonitorCommands(source.connection, masterName, undefined);
   const commands = [...settings, ...(await readSentinelSetCommandsFromFile(engine, source, masterName))];
-  const replies = await newNode.connection.batch(commands);
+  const replies = await newNode.connection.runAllSettled(commands);
   return commands.flatMap(([, , , option], i) => {
     const reply = replies[i];
     return reply instanceof ServerError

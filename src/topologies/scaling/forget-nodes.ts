@@ -7,14 +7,14 @@ import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { introduceSentinels, readRemonitorCommands } from '../create/configure-sentinels';
 import {
+  type NodeBeingRemoved,
   type NodeHandle,
-  type RemovedNode,
   readClusterView,
   readSentinelView,
   requireSingleMaster,
 } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readSentinelSetCommandsFromFile } from '../nodes/server-settings';
-import type { Task } from '../nodes/task';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { countConnectedReplicas } from './join-nodes';
 import { matchesListedAddress } from './plan-removal';
@@ -29,7 +29,7 @@ const FORGET_TIMEOUT_MS = 20_000;
  */
 export async function makeClusterForgetNodes(
   nodes: readonly NodeHandle[],
-  removedNodes: readonly RemovedNode[],
+  removedNodes: readonly NodeBeingRemoved[],
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
@@ -40,14 +40,14 @@ export async function makeClusterForgetNodes(
       );
       return reports.length === 0 ? true : new ConditionNotMet(reports.join('; '));
     },
-    { signal, timeoutMs: FORGET_TIMEOUT_MS, everyMs: 100 },
+    { signal, timeoutMs: FORGET_TIMEOUT_MS, pollIntervalMs: 100 },
   );
 }
 
 /** @returns a description of the removed nodes that the node still knew; undefined if it knew none */
 async function forgetRemovedOn(
   node: NodeHandle,
-  removedNodes: readonly RemovedNode[],
+  removedNodes: readonly NodeBeingRemoved[],
 ): Promise<string | undefined> {
   const view = await readClusterView(node);
   const knownPeers = view.peers.filter(
@@ -66,7 +66,7 @@ async function forgetRemovedOn(
         remedies: ['retry', 'showLog'],
       },
     );
-  const replies = await node.connection.batch(knownPeers.map((p) => ['CLUSTER', 'FORGET', p.id]));
+  const replies = await node.connection.runAllSettled(knownPeers.map((p) => ['CLUSTER', 'FORGET', p.id]));
   const refusal = replies.find((r) => r instanceof ServerError && !/unknown node/i.test(r.message));
   return refusal instanceof ServerError
     ? `${node.name}: ${refusal.message}`
@@ -87,9 +87,9 @@ const REPLICA_DISCONNECT_TIMEOUT_MS = 20_000;
  * @throws Failure with the sentinel and what it does not know; Cancelled between two sentinels; NoRoute, NoReply
  */
 export async function makeSentinelsForgetNodes(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   nodes: readonly NodeHandle[],
-  removedNodes: readonly RemovedNode[],
+  removedNodes: readonly NodeBeingRemoved[],
 ): Promise<void> {
   const sentinels = nodes.filter((m) => m.role === 'sentinel');
   if (sentinels.length === 0) return;
@@ -100,7 +100,7 @@ export async function makeSentinelsForgetNodes(
   for (const sentinel of sentinels) {
     const view = await readSentinelView(sentinel, masterName);
     if (!knowsRemovedNode(view, removedNodes)) continue;
-    operation.step(text('{0} rediscovers the other nodes', sentinel.name));
+    operation.reportStep(text('{0} rediscovers the other nodes', sentinel.name));
     const savedOptionCommands = await readSentinelSetCommandsFromFile(
       await monitor.connect(),
       sentinel,
@@ -110,10 +110,10 @@ export async function makeSentinelsForgetNodes(
     // Sent in one batch: after half of it, the sentinel would monitor nothing.
     const commands = [
       ...remonitorCommands.master(master.address, master.port),
-      ...remonitorCommands.settings,
+      ...remonitorCommands.settingCommands,
       ...savedOptionCommands,
     ];
-    for (const reply of await sentinel.connection.batch(commands))
+    for (const reply of await sentinel.connection.runAllSettled(commands))
       if (reply instanceof ServerError) throw new ServerError(`${sentinel.name}: ${errorMessage(reply)}`);
     await introduceSentinels(
       sentinels,
@@ -126,7 +126,7 @@ export async function makeSentinelsForgetNodes(
   }
 }
 
-const knowsRemovedNode = (view: SentinelView, removedNodes: readonly RemovedNode[]) =>
+const knowsRemovedNode = (view: SentinelView, removedNodes: readonly NodeBeingRemoved[]) =>
   [...view.replicas, ...view.otherSentinels].some((p) =>
     removedNodes.some((removedNode) => matchesListedAddress(removedNode, p)),
   );
@@ -136,7 +136,7 @@ const knowsRemovedNode = (view: SentinelView, removedNodes: readonly RemovedNode
  */
 async function waitForReplicasGone(
   master: NodeHandle,
-  removedNodes: readonly RemovedNode[],
+  removedNodes: readonly NodeBeingRemoved[],
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
@@ -154,6 +154,6 @@ async function waitForReplicasGone(
         ? true
         : new ConditionNotMet(`${joinNames(stillConnected)}: still linked`);
     },
-    { signal, timeoutMs: REPLICA_DISCONNECT_TIMEOUT_MS, everyMs: 50 },
+    { signal, timeoutMs: REPLICA_DISCONNECT_TIMEOUT_MS, pollIntervalMs: 50 },
   );
 }

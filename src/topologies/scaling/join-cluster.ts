@@ -37,7 +37,7 @@ export async function joinCluster(
   operation: OperationContext,
 ): Promise<void> {
   if (existingNodes.length === 0) throw new Failure(text('No cluster node is responding'));
-  operation.step(text('Joining the cluster'));
+  operation.reportStep(text('Joining the cluster'));
   await meetNewNodes(existingNodes, newNodes, operation.signal);
   const masters = existingNodes.filter(({ role }) => role === 'master');
   for (const newMaster of newNodes.filter((a) => a.role === 'master'))
@@ -46,12 +46,12 @@ export async function joinCluster(
   await Promise.all(
     replicas.map(async (replica) => {
       const master = masterFor(replica);
-      operation.step(text('{0} synchronizes with {1}', replica.name, master.name));
+      operation.reportStep(text('{0} synchronizes with {1}', replica.name, master.name));
       await clusterReplicate(replica, master);
       await waitForLinkUp(replica, operation.signal, FULL_SYNC_TIMEOUT_MS, master);
     }),
   );
-  operation.step(text('Waiting until all nodes agree'));
+  operation.reportStep(text('Waiting until all nodes agree'));
   await waitForClusterAgreement([...existingNodes, ...newNodes], operation.signal);
   await waitForShardIds([...existingNodes, ...newNodes], operation.signal);
 }
@@ -78,10 +78,11 @@ async function meetNewNodes(
         );
       });
       if (pendingNodes.length === 0) return true;
-      if (round++ % 40 === 0) await Promise.all(existingNodes.map((m) => m.connection.batch(meetCommands)));
+      if (round++ % 40 === 0)
+        await Promise.all(existingNodes.map((m) => m.connection.runAllSettled(meetCommands)));
       return new ConditionNotMet(`${joinNames(pendingNodes)} do not know all other nodes yet`);
     },
-    { signal, timeoutMs: MEET_TIMEOUT_MS, everyMs: 50 },
+    { signal, timeoutMs: MEET_TIMEOUT_MS, pollIntervalMs: 50 },
   );
 }
 
@@ -125,7 +126,7 @@ async function copyFunctions(masters: readonly NodeHandle[], newMaster: NodeHand
   // The new master has no replica yet, and may never get one. It has no slots either, so no client can write meanwhile.
   const commands =
     minReplicas > 0 ? [setMinReplicas(0), ...loadCommands, setMinReplicas(minReplicas)] : loadCommands;
-  const refusal = (await newMaster.connection.batchBytes(commands, FUNCTION_COPY_TIMEOUT_MS)).find(
+  const refusal = (await newMaster.connection.runAllSettledAsBytes(commands, FUNCTION_COPY_TIMEOUT_MS)).find(
     (r) => r instanceof ServerError,
   );
   if (refusal) throw functionsNotCopiedFailure(newMaster.name, joinNames(masters), refusal);
@@ -135,7 +136,7 @@ const MIN_REPLICAS_SETTING = 'min-replicas-to-write';
 
 /** How many replicas a master needs to accept writes; 0 if it refuses CONFIG. @throws NoRoute, NoReply */
 export async function readMinReplicasToWrite({ connection }: NodeHandle): Promise<number> {
-  const [reply] = await connection.batch([['CONFIG', 'GET', MIN_REPLICAS_SETTING]]);
+  const [reply] = await connection.runAllSettled([['CONFIG', 'GET', MIN_REPLICAS_SETTING]]);
   return Number(flatReplyToMap(reply)?.get(MIN_REPLICAS_SETTING) ?? 0);
 }
 
@@ -152,10 +153,12 @@ const SHARD_ID_TIMEOUT_MS = 15_000;
 async function waitForShardIds(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
   const areShardIdsKnown = async (): Promise<boolean> => {
     throwIfCancelled(signal);
-    const replies = await Promise.all(nodes.map((m) => m.connection.batchBytes([['CLUSTER', 'SHARDS']])));
+    const replies = await Promise.all(
+      nodes.map((m) => m.connection.runAllSettledAsBytes([['CLUSTER', 'SHARDS']])),
+    );
     return !replies.some(([shards]) => hasShardWithoutMaster(shards));
   };
-  await poll(areShardIdsKnown, Boolean, { signal, timeoutMs: SHARD_ID_TIMEOUT_MS, everyMs: 100 });
+  await poll(areShardIdsKnown, Boolean, { signal, timeoutMs: SHARD_ID_TIMEOUT_MS, intervalMs: 100 });
 }
 
 /**

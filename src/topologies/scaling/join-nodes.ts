@@ -24,8 +24,8 @@ import {
   requireSingleMaster,
   respondingNodeHandles,
 } from '../nodes/node-handle';
-import type { Task } from '../nodes/task';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { runReadinessChecks } from '../verify/verify-topology';
 import {
   copySentinelMonitorOptions,
@@ -46,7 +46,7 @@ import { FULL_SYNC_TIMEOUT_MS, joinCluster, readMinReplicasToWrite } from './joi
  * @throws Failure, Cancelled
  */
 export async function joinNewNodes(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   newNodes: readonly NodeHandle[],
   spec: Spec,
   {
@@ -56,7 +56,7 @@ export async function joinNewNodes(
 ): Promise<Text[]> {
   const engine = await monitor.connect();
   const existingNodes = await respondingNodeHandles(monitor, topology);
-  const remarksByNode = await settleAll(
+  const remarksByNode = await awaitAllThenThrow(
     newNodes.map(async (node) => {
       await waitForServer(node, operation.signal);
       const peers = existingNodes.filter((peer) => isDataNodeHandle(peer) === isDataNodeHandle(node));
@@ -88,7 +88,7 @@ export async function joinNewNodes(
     const newSentinels = newNodes.filter((m) => m.role === 'sentinel');
     await Promise.all(
       newReplicas.map(async (replica) => {
-        operation.step(text('{0} synchronizes with {1}', replica.name, master.name));
+        operation.reportStep(text('{0} synchronizes with {1}', replica.name, master.name));
         await replicateFrom(replica, master, operation.signal, FULL_SYNC_TIMEOUT_MS);
       }),
     );
@@ -105,7 +105,7 @@ export async function joinNewNodes(
       remarks.push(...(await joinSentinels(engine, master, sentinels, newSentinels, spec, login, operation)));
     }
   }
-  operation.step(text('Checking that the topology is ready'));
+  operation.reportStep(text('Checking that the topology is ready'));
   assertChecksPassed(
     await runReadinessChecks(
       spec,
@@ -188,7 +188,7 @@ async function waitForReplicaDiscovery(
   refreshSentinel: (sentinel: NodeHandle) => Promise<void>,
   operation: OperationContext,
 ): Promise<void> {
-  operation.step(text('Waiting for the sentinels to detect the new replica'));
+  operation.reportStep(text('Waiting for the sentinels to detect the new replica'));
   let pollCount = 0;
   await waitUntil(
     text('waiting for every sentinel to detect the new replica'),
@@ -199,12 +199,13 @@ async function waitForReplicaDiscovery(
       );
       const pendingSentinels = sentinels.filter((_, i) => (replicaCountsBySentinel[i] ?? 0) < replicaCount);
       // On a busy machine, a sentinel may miss its moment.
-      if (pollCount++ % POLLS_BETWEEN_REFRESHES === 0) await settleAll(pendingSentinels.map(refreshSentinel));
+      if (pollCount++ % POLLS_BETWEEN_REFRESHES === 0)
+        await awaitAllThenThrow(pendingSentinels.map(refreshSentinel));
       return pendingSentinels.length === 0
         ? true
         : new ConditionNotMet(`${joinNames(pendingSentinels)} know fewer than ${replicaCount} replicas`);
     },
-    { signal: operation.signal, timeoutMs: REPLICA_DISCOVERY_TIMEOUT_MS, everyMs: 50 },
+    { signal: operation.signal, timeoutMs: REPLICA_DISCOVERY_TIMEOUT_MS, pollIntervalMs: 50 },
   );
 }
 
@@ -233,14 +234,16 @@ async function joinSentinels(
   login: Login | undefined,
   operation: OperationContext,
 ): Promise<Text[]> {
-  operation.step(text('The new sentinels start monitoring {0}', master.name));
+  operation.reportStep(text('The new sentinels start monitoring {0}', master.name));
   const masterName = masterNameOf(spec);
   await Promise.all(
     newSentinels.map((s) => makeSentinelMonitorMaster(s, master, { ...spec, name: masterName }, login)),
   );
   const [source] = existingSentinels;
   const remarks = source
-    ? await settleAll(newSentinels.map((s) => copySentinelMonitorOptions(engine, source, s, masterName)))
+    ? await awaitAllThenThrow(
+        newSentinels.map((s) => copySentinelMonitorOptions(engine, source, s, masterName)),
+      )
     : [];
   await introduceSentinels(
     [...existingSentinels, ...newSentinels],
@@ -291,7 +294,7 @@ async function triggerSentinelRefresh(
   sentinel: NodeSnapshot,
 ): Promise<void> {
   const connection = await monitor.connectionTo(sentinel.id);
-  const [periods] = await connection.batch([['SENTINEL', 'DEBUG']]);
+  const [periods] = await connection.runAllSettled([['SENTINEL', 'DEBUG']]);
   const usualPeriod = flatReplyToMap(periods)?.get('INFO-PERIOD');
   // The script of a process that was just killed may not have ended yet.
   if (usualPeriod === undefined || Number(usualPeriod) <= SHORT_INFO_INTERVAL_MS) return;

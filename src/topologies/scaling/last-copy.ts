@@ -9,8 +9,8 @@ import { keyCountOf, observedRole, topologyStructure } from '../../core/model/to
  * node that is down is no copy: it may come back empty, or not at all. A master's data moves before it is removed.
  */
 export function describeLastCopyLoss(snapshot: TopologySnapshot, node: NodeSnapshot): Text | undefined {
-  if (node.intended === 'sentinel') return undefined;
-  if (node.answer.kind !== 'data') {
+  if (node.intendedRole === 'sentinel') return undefined;
+  if (node.pollResult.kind !== 'data') {
     const shard = topologyStructure(snapshot).shards.find(({ replicas }) => replicas.includes(node));
     return shard?.master || shard?.replicas.some((other) => keyCountOf(other) > 0)
       ? undefined
@@ -33,14 +33,14 @@ export function describeLastCopyLoss(snapshot: TopologySnapshot, node: NodeSnaps
 }
 
 /** Whether a node has the replication history of a replica. A master that restarted empty has another one. */
-function hasDataOf({ answer }: NodeSnapshot, replica: NodeSnapshot): boolean {
-  if (answer.kind !== 'data' || replica.answer.kind !== 'data') return false;
-  const nodeReplication = answer.replication;
-  const replicaReplication = replica.answer.replication;
+function hasDataOf({ pollResult }: NodeSnapshot, replica: NodeSnapshot): boolean {
+  if (pollResult.kind !== 'data' || replica.pollResult.kind !== 'data') return false;
+  const nodeReplication = pollResult.replication;
+  const replicaReplication = replica.pollResult.replication;
   if (nodeReplication.replicationId === replicaReplication.replicationId)
     return nodeReplication.role === 'master' || nodeReplication.offset >= replicaReplication.offset;
   return (
-    nodeReplication.former?.id === replicaReplication.replicationId &&
-    nodeReplication.former.until > replicaReplication.offset
+    nodeReplication.formerHistory?.id === replicaReplication.replicationId &&
+    nodeReplication.formerHistory.endOffset > replicaReplication.offset
   );
 }

@@ -1,6 +1,6 @@
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import { quorumRemarks } from '../../core/model/sizes';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { IntendedRole, TopologySnapshot } from '../../core/model/snapshot';
@@ -12,7 +12,7 @@ import type { AddressAllocation } from '../create/address-allocation';
 import { assignNodesToMachines } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
 import { findMachineBlockingChange } from '../create/unlisted-machines';
-import { createFailoverStep, type FailoverStep, setQuorumStep } from '../failover/failover-plan';
+import { createNodeCommandStep, type NodeCommandStep, setQuorumStep } from '../failover/failover-plan';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
 
 export type NodeAdditionRequest =
@@ -22,7 +22,7 @@ export type NodeAdditionRequest =
   | {
       readonly kind: 'replica';
       /** Snapshot id of the master to replicate. */
-      readonly of: string;
+      readonly masterId: string;
     }
   /** Sentinels. The first ones turn a replication topology into a Sentinel topology. */
   | {
@@ -41,7 +41,7 @@ export interface NodeAdditionPlan {
   readonly spec: Spec;
   readonly network: string;
   readonly newNodes: readonly AddressedNode[];
-  readonly steps: readonly FailoverStep[];
+  readonly steps: readonly NodeCommandStep[];
   /** Facts that the user should know, one sentence each. */
   readonly remarks: readonly Text[];
 }
@@ -52,7 +52,7 @@ interface ImpossibleAddition {
 }
 
 /** Why this addition is not possible right now; undefined if it is. */
-export function describeAdditionObstacle(
+export function whyCannotAddNodes(
   snapshot: TopologySnapshot,
   request: NodeAdditionRequest,
 ): Text | undefined {
@@ -60,7 +60,7 @@ export function describeAdditionObstacle(
 }
 
 function generalObstacle(snapshot: TopologySnapshot, request: NodeAdditionRequest): Text | undefined {
-  const { name, origin, state, spec, nodes, joining = [] } = snapshot;
+  const { name, origin, state, spec, nodes, joiningNodes: joining = [] } = snapshot;
   if (origin !== 'created')
     return text('{0} was not created by this extension, so nodes cannot be added to it here', name);
   if (state !== 'complete' || !spec) return text('{0} is incomplete', name);
@@ -76,12 +76,12 @@ function generalObstacle(snapshot: TopologySnapshot, request: NodeAdditionReques
 function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
   // A machine without a Docker context is up, and may never have had one.
   const machine =
-    snapshot.absentMachines?.find(({ state }) => state !== 'unreachable')?.name ??
+    snapshot.unreachableMachines?.find(({ state }) => state !== 'unreachable')?.name ??
     findMachineBlockingChange(snapshot);
   if (machine !== undefined)
     return text('The machine {0} is not responding, and more nodes of this topology may be on it', machine);
   const unresponsiveNode = snapshot.nodes.find(
-    (n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel',
+    (n) => n.pollResult.kind !== 'data' && n.pollResult.kind !== 'sentinel',
   );
   if (unresponsiveNode && isLoadingData(unresponsiveNode))
     return text('{0} is loading its data', unresponsiveNode.name);
@@ -103,7 +103,7 @@ function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
 function clusterObstacle(snapshot: TopologySnapshot): Text | undefined {
   const owners = slotOwners(snapshot);
   if (owners.unservedCount > 0) return text('{0} slots are not served by any master', owners.unservedCount);
-  if (owners.disputed.length > 0) return text('The nodes disagree about slot ownership');
+  if (owners.disputedSlots.length > 0) return text('The nodes disagree about slot ownership');
   if (openSlots(snapshot).length > 0) return text('Slots are being migrated, or were left open');
   return undefined;
 }
@@ -120,7 +120,7 @@ function requestObstacle(
     case 'sentinels':
       return shape === 'cluster' ? text('A cluster fails over automatically, without sentinels') : undefined;
     case 'replica': {
-      const master = nodes.find((n) => n.id === request.of);
+      const master = nodes.find((n) => n.id === request.masterId);
       return master && observedRole(master) === 'master'
         ? undefined
         : text('The selected node is not a responding master.');
@@ -128,7 +128,7 @@ function requestObstacle(
   }
 }
 
-function containerCreationStep(node: AddressedNode): FailoverStep {
+function containerCreationStep(node: AddressedNode): NodeCommandStep {
   const { container, port, address, machine } = node;
   const args = [container, port, address];
   const what =
@@ -139,14 +139,14 @@ function containerCreationStep(node: AddressedNode): FailoverStep {
           ...args,
           machine,
         );
-  return createFailoverStep(node, what);
+  return createNodeCommandStep(node, what);
 }
 
 function joinSteps(
   snapshot: TopologySnapshot,
   request: NodeAdditionRequest,
   newNodes: readonly AddressedNode[],
-): FailoverStep[] {
+): NodeCommandStep[] {
   const { nodes } = snapshot;
   const { name: master = '?', address = '?', port = '?' } = masterFor(snapshot, request, newNodes) ?? {};
   if (request.kind === 'sentinels') {
@@ -155,29 +155,31 @@ function joinSteps(
     const monitorCommand = `SENTINEL MONITOR ${masterName} ${address} ${port} ${quorum}`;
     return [
       ...sentinelNodes(snapshot).map((s) => setQuorumStep(s, masterName, quorum)),
-      ...newNodes.map((p) => createFailoverStep(p, text('{0} monitors {1}', p.name, master), monitorCommand)),
+      ...newNodes.map((p) =>
+        createNodeCommandStep(p, text('{0} monitors {1}', p.name, master), monitorCommand),
+      ),
     ];
   }
   const describeFollow = ({ name }: AddressedNode): Text => text('{0} follows {1}', name, master);
   if (snapshot.shape !== 'cluster')
     return newNodes.map((p) =>
-      createFailoverStep(p, describeFollow(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'),
+      createNodeCommandStep(p, describeFollow(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'),
     );
   const meetCommands = newNodes.map((p) => `CLUSTER MEET ${p.address} ${p.port}`);
   const describeFunctionCopy = ({ name }: AddressedNode): Text =>
     text('{0} gets a copy of the function libraries that the other masters have', name);
   return [
-    createFailoverStep(
+    createNodeCommandStep(
       nodes[0] ?? { name: '' },
       text('Each of the {0} nodes meets the new ones', nodes.length),
       ...meetCommands,
     ),
     ...newNodes
       .filter((p) => p.role === 'master')
-      .map((p) => createFailoverStep(p, describeFunctionCopy(p), 'FUNCTION RESTORE')),
+      .map((p) => createNodeCommandStep(p, describeFunctionCopy(p), 'FUNCTION RESTORE')),
     ...newNodes
       .filter((p) => p.role === 'replica')
-      .map((p) => createFailoverStep(p, describeFollow(p), 'CLUSTER REPLICATE')),
+      .map((p) => createNodeCommandStep(p, describeFollow(p), 'CLUSTER REPLICATE')),
   ];
 }
 
@@ -188,7 +190,7 @@ function masterFor(
 ): { name: string; address: string | undefined; port: number } | undefined {
   if (request.kind === 'shard') return newNodes[0];
   const master = nodes.find((n) =>
-    request.kind === 'replica' ? n.id === request.of : observedRole(n) === 'master',
+    request.kind === 'replica' ? n.id === request.masterId : observedRole(n) === 'master',
   );
   return master && { name: master.name, address: hostOf(master), port: master.port };
 }
@@ -210,9 +212,9 @@ function planNewNodes(
   request: NodeAdditionRequest,
   allocation: AddressAllocation,
 ): AddressedNode[] {
-  const nodes = [...snapshot.nodes, ...(snapshot.joining ?? [])];
+  const nodes = [...snapshot.nodes, ...(snapshot.joiningNodes ?? [])];
   // A node whose container was removed still has its volume, which is named after it.
-  const nodesIncludingRemoved = [...nodes, ...(snapshot.missing?.nodes ?? [])];
+  const nodesIncludingRemoved = [...nodes, ...(snapshot.missingParts?.nodes ?? [])];
   const firstNewIndex = 1 + Math.max(-1, ...nodesIncludingRemoved.map((n) => n.index));
   const firstSentinelNumber = 1 + Math.max(0, ...nodesIncludingRemoved.map((n) => sentinelNumber(n.name)));
   const shard = shardOfNewNodes(snapshot, request);
@@ -233,7 +235,7 @@ function planNewNodes(
     };
   });
   const existingNodes = nodes.map((node) => ({
-    role: ('answer' in node && observedRole(node)) || node.intended,
+    role: ('pollResult' in node && observedRole(node)) || node.intendedRole,
     shard: node.shard,
     machine: node.container?.machine,
   }));
@@ -252,7 +254,7 @@ function shardOfNewNodes({ nodes }: TopologySnapshot, request: NodeAdditionReque
     case 'shard':
       return 1 + Math.max(-1, ...nodes.map((n) => n.shard ?? -1));
     case 'replica':
-      return nodes.find((n) => n.id === request.of)?.shard;
+      return nodes.find((n) => n.id === request.masterId)?.shard;
     case 'sentinels':
       return undefined;
   }
@@ -264,7 +266,7 @@ export function planAddition(
   request: NodeAdditionRequest,
   allocation: AddressAllocation,
 ): NodeAdditionPlan | ImpossibleAddition {
-  const why = describeAdditionObstacle(snapshot, request);
+  const why = whyCannotAddNodes(snapshot, request);
   if (why) return { kind: 'cannot', why };
   const newNodes = planNewNodes(snapshot, request, allocation);
   const spec = snapshot.spec && specAfterAddition(snapshot.spec, request, allocation.ports[0] ?? 0);

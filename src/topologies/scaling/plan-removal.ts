@@ -20,7 +20,12 @@ import {
   topologyStructure,
 } from '../../core/model/topology';
 import { singlePointOfFailureMachines } from '../create/placement';
-import { createFailoverStep, type FailoverStep, setQuorumStep, toNodeRef } from '../failover/failover-plan';
+import {
+  createNodeCommandStep,
+  type NodeCommandStep,
+  setQuorumStep,
+  toNodeRef,
+} from '../failover/failover-plan';
 import { findBestSuccessor } from '../failover/plan-failover';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
 import { planSlotMoves } from '../slots/plans/plan-migration';
@@ -86,31 +91,35 @@ function planMasterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard
     };
   };
   if (shard.replicas.length === 0)
-    plans.push({ ...planWithDrain([node]), way: moves.length > 0 ? 'together' : 'leave' });
+    plans.push({ ...planWithDrain([node]), strategy: moves.length > 0 ? 'together' : 'leave' });
   else {
     if (shard.replicas.every((r) => observedRole(r) === 'replica'))
       plans.push(withReassignedReplicas(planWithDrain([node]), shard.replicas));
-    plans.push({ ...planWithDrain([node, ...shard.replicas]), way: 'together' });
+    plans.push({ ...planWithDrain([node, ...shard.replicas]), strategy: 'together' });
   }
   return { kind: 'ways', plans };
 }
 
 function withReassignedReplicas(plan: NodeRemovalPlan, replicas: readonly NodeSnapshot[]): NodeRemovalPlan {
   const steps = replicas.map((r) =>
-    createFailoverStep(r, text('{0} follows one of the remaining masters', r.name), 'CLUSTER REPLICATE'),
+    createNodeCommandStep(r, text('{0} follows one of the remaining masters', r.name), 'CLUSTER REPLICATE'),
   );
   const insertIndex = plan.steps.findIndex((s) => s.commands.length === 0);
   return {
     ...plan,
-    way: 'repoint',
-    repointed: replicas.map(toNodeRef),
+    strategy: 'repoint',
+    replicasToReassign: replicas.map(toNodeRef),
     steps: [...plan.steps.slice(0, insertIndex), ...steps, ...plan.steps.slice(insertIndex)],
   };
 }
 
-function drainStep({ nodes }: TopologySnapshot, node: NodeSnapshot, { to, slots }: SlotMove): FailoverStep {
+function drainStep(
+  { nodes }: TopologySnapshot,
+  node: NodeSnapshot,
+  { to, slots }: SlotMove,
+): NodeCommandStep {
   const target = nodes.find((n) => n.id === to)?.name ?? to;
-  return createFailoverStep(
+  return createNodeCommandStep(
     node,
     text('{0} slots move to {1}', countSlots(slots), target),
     formatSlots(slots),
@@ -155,10 +164,10 @@ function basicRemovalPlan(
   { steps, remarks }: Pick<NodeRemovalPlan, 'steps' | 'remarks'>,
 ): NodeRemovalPlan {
   const stopSteps = removedNodes.map((removedNode) =>
-    createFailoverStep(removedNode, text('{0} is stopped', removedNode.name)),
+    createNodeCommandStep(removedNode, text('{0} is stopped', removedNode.name)),
   );
   const deleteSteps = removedNodes.map((removedNode) =>
-    createFailoverStep(
+    createNodeCommandStep(
       removedNode,
       text(
         'Container {0} and its volume are removed, including the data',
@@ -169,13 +178,13 @@ function basicRemovalPlan(
   const [node] = removedNodes;
   if (!node) throw new RangeError('nobody leaves');
   return {
-    way: 'leave',
+    strategy: 'leave',
     node: toNodeRef(node),
-    leavers: removedNodes.map(toNodeRef),
+    nodesToRemove: removedNodes.map(toNodeRef),
     successor: undefined,
     slotMoves: [],
-    repointed: [],
-    quorum: undefined,
+    replicasToReassign: [],
+    newQuorum: undefined,
     steps: [...stopSteps, ...steps, ...deleteSteps],
     remarks: [...remarks, ...unresponsiveNodeRemarks(snapshot, removedNodes)],
   };
@@ -185,14 +194,18 @@ function basicRemovalPlan(
 function sentinelForgetSteps(
   snapshot: TopologySnapshot,
   removedNodes: readonly NodeSnapshot[],
-): FailoverStep[] {
+): NodeCommandStep[] {
   const masterName = monitoredMasterName(snapshot);
   const names = joinNames(removedNodes);
   const commands = [`SENTINEL REMOVE ${masterName}`, `SENTINEL MONITOR ${masterName} …`];
   return snapshot.nodes
     .filter((n) => observedRole(n) === 'sentinel' && !removedNodes.includes(n))
     .map((s) =>
-      createFailoverStep(s, text('{0} forgets {1} and rediscovers the others', s.name, names), ...commands),
+      createNodeCommandStep(
+        s,
+        text('{0} forgets {1} and rediscovers the others', s.name, names),
+        ...commands,
+      ),
     );
 }
 
@@ -256,7 +269,7 @@ export function planNodeRemoval(snapshot: TopologySnapshot, nodeId: string): Rem
   const loss = describeLastCopyLoss(snapshot, node);
   const plans = removal.plans.map((plan) => ({
     ...plan,
-    loss,
+    lastCopyLoss: loss,
     remarks: [...(loss ? [loss] : []), ...plan.remarks, ...machineFailureRemarks(snapshot, plan)],
   }));
   return { kind: 'ways', plans };
@@ -264,7 +277,7 @@ export function planNodeRemoval(snapshot: TopologySnapshot, nodeId: string): Rem
 
 function planByRole(snapshot: TopologySnapshot, node: NodeSnapshot): RemovalChoices {
   if (snapshot.shape === 'cluster') return planClusterRemoval(snapshot, node);
-  return node.intended === 'sentinel'
+  return node.intendedRole === 'sentinel'
     ? planSentinelRemoval(snapshot, node)
     : planDataNodeRemoval(snapshot, node);
 }
@@ -275,7 +288,12 @@ function planByRole(snapshot: TopologySnapshot, node: NodeSnapshot): RemovalChoi
  */
 function machineFailureRemarks(
   snapshot: TopologySnapshot,
-  { leavers: removedNodes, repointed, successor, quorum }: NodeRemovalPlan,
+  {
+    nodesToRemove: removedNodes,
+    replicasToReassign: repointed,
+    successor,
+    newQuorum: quorum,
+  }: NodeRemovalPlan,
 ): Text[] {
   const isStaying = (node: NodeSnapshot) => ![...removedNodes, ...repointed].some(({ id }) => id === node.id);
   const newSinglePointsOfFailure = (
@@ -327,7 +345,7 @@ export function mayHaveLastDataCopy({ shape, nodes }: TopologySnapshot, port: nu
 }
 
 function removalObstacle(snapshot: TopologySnapshot): Text | undefined {
-  const { name, origin, state, joining = [] } = snapshot;
+  const { name, origin, state, joiningNodes: joining = [] } = snapshot;
   if (origin !== 'created')
     return text('{0} was not created by this extension, so its nodes cannot be removed here', name);
   if (state !== 'complete') return text('{0} is incomplete', name);
@@ -351,21 +369,21 @@ export type RemovalStrategy = 'leave' | 'failover' | 'repoint' | 'together';
 
 /** Everything that a removal will do, as plain data. */
 export interface NodeRemovalPlan {
-  readonly way: RemovalStrategy;
+  readonly strategy: RemovalStrategy;
   readonly node: NodeRef;
   /** All nodes to be removed, starting with the selected one. */
-  readonly leavers: readonly NodeRef[];
+  readonly nodesToRemove: readonly NodeRef[];
   /** The replica that becomes master first. */
   readonly successor: NodeRef | undefined;
   /** Slots to move first. */
   readonly slotMoves: readonly SlotMove[];
   /** Replicas of its shard that will follow other masters. */
-  readonly repointed: readonly NodeRef[];
+  readonly replicasToReassign: readonly NodeRef[];
   /** New quorum for the remaining sentinels; undefined: unchanged. */
-  readonly quorum: number | undefined;
-  readonly steps: readonly FailoverStep[];
+  readonly newQuorum: number | undefined;
+  readonly steps: readonly NodeCommandStep[];
   /** Set if it may delete the last copy of some data, which the user has to accept. Also the first remark. */
-  readonly loss?: Text | undefined;
+  readonly lastCopyLoss?: Text | undefined;
   /** Facts that the user should know, one sentence each. */
   readonly remarks: readonly Text[];
 }
@@ -377,7 +395,7 @@ type RemovalChoices =
 
 /** The ways to remove a sentinel. */
 function planSentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): RemovalChoices {
-  const otherSentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel' && n.id !== node.id);
+  const otherSentinels = snapshot.nodes.filter((n) => n.intendedRole === 'sentinel' && n.id !== node.id);
   if (otherSentinels.length === 0)
     return impossibleRemoval(
       text('{0} is the last sentinel: the master would no longer be monitored', node.name),
@@ -392,7 +410,7 @@ function planSentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Re
     steps: [...forgetSteps, ...(quorum === currentQuorum ? [] : quorumSteps)],
     remarks: quorumRemarks(otherSentinels.length, quorum),
   });
-  return { kind: 'ways', plans: [{ ...plan, quorum: quorum === currentQuorum ? undefined : quorum }] };
+  return { kind: 'ways', plans: [{ ...plan, newQuorum: quorum === currentQuorum ? undefined : quorum }] };
 }
 
 /** A quorum that was a majority stays one. Any other quorum stays the same, up to the number of sentinels. */
@@ -407,9 +425,9 @@ function withFailoverFirst(
   node: NodeSnapshot,
   successor: NodeRef,
 ): NodeRemovalPlan {
-  const failoverStep = createFailoverStep(
+  const failoverStep = createNodeCommandStep(
     successor,
     text('{0} fails over to {1} without losing a write', node.name, successor.name),
   );
-  return { ...basePlan, way: 'failover', successor, steps: [failoverStep, ...basePlan.steps] };
+  return { ...basePlan, strategy: 'failover', successor, steps: [failoverStep, ...basePlan.steps] };
 }

@@ -33,13 +33,13 @@ import { toNodeRef } from '../failover/failover-plan';
 import { runFailover } from '../failover/run-failover';
 import {
   createNodeHandles,
-  type RemovedNode,
+  type NodeBeingRemoved,
   readClusterView,
   respondingNodeHandles,
-  toRemovedNode,
+  toNodeBeingRemoved,
 } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Task, Work } from '../nodes/task';
 import { ConditionNotMet, forEachLimit, waitUntil } from '../nodes/wait';
 import { preserveNonKeyData } from '../slots/copy-non-key-data';
 import { moveSlots, type SlotMoveOptions } from '../slots/move-slots';
@@ -61,7 +61,7 @@ import { withoutReplicaMigration } from './replica-migration';
  * @throws LossNotAcceptedFailure; Failure naming the node that did not respond as expected; Cancelled
  */
 export async function removeNode(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   migrations: MigrationRegistry,
   topologyId: string,
   nodeId: string,
@@ -81,10 +81,11 @@ export async function removeNode(
       ({ topology, plan } = await remover.replan(nodeId, 'leave'));
       // If the new master has died since, that is not the loss that the user may have accepted.
       refuseLastCopyLoss(plan, { acceptLoss: false });
-    } else if (plan.way !== 'leave') {
+    } else if (plan.strategy !== 'leave') {
       remarks.push(...(await remover.drainMaster(topology, plan, migrations, options)));
       topology = await remover.queryTopology();
-    } else remarks.push(...(await preserveNonKeyData(monitor, topology, plan.leavers, operation, 'copy')));
+    } else
+      remarks.push(...(await preserveNonKeyData(monitor, topology, plan.nodesToRemove, operation, 'copy')));
     throwIfCancelled(operation.signal);
     return [...remarks, ...(await remover.removeAndVerify(topology, plan))];
   } catch (error) {
@@ -104,7 +105,7 @@ export async function removeNode(
  * @throws Failure, also if one of them is needed after all; Cancelled
  */
 export async function removeUnneededNodes(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   topologyId: string,
   nodeIds: readonly string[],
 ): Promise<Text[]> {
@@ -129,7 +130,11 @@ export async function removeUnneededNodes(
     throwIfCancelled(operation.signal);
     return [
       ...nonKeyDataRemarks,
-      ...(await remover.removeAndVerify(topology, { node, leavers: removedNodes, quorum: undefined })),
+      ...(await remover.removeAndVerify(topology, {
+        node,
+        nodesToRemove: removedNodes,
+        newQuorum: undefined,
+      })),
     ];
   } catch (error) {
     throw wrapServerError(text('{0} was not removed', joinNames(removedNodes)), error);
@@ -155,7 +160,7 @@ function explainWhyNodeIsNeeded(
 }
 
 function refuseLastCopyLoss(
-  { loss }: NodeRemovalPlan,
+  { lastCopyLoss: loss }: NodeRemovalPlan,
   operation: Pick<OperationContext, 'acceptLoss'>,
 ): void {
   if (loss)
@@ -168,18 +173,18 @@ function refuseLastCopyLoss(
 
 const SLOT_RELEASE_TIMEOUT_MS = 20_000;
 
-type RemovalTarget = Pick<NodeRemovalPlan, 'node' | 'leavers' | 'quorum'>;
+type RemovalTarget = Pick<NodeRemovalPlan, 'node' | 'nodesToRemove' | 'newQuorum'>;
 
 /** The steps by which nodes leave a topology. */
 class NodeRemover {
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     private readonly topologyId: string,
   ) {}
 
   async queryTopology(): Promise<TopologySnapshot> {
-    await this.work.monitor.connect();
-    return this.work.monitor.query(this.topologyId);
+    await this.scope.monitor.connect();
+    return this.scope.monitor.queryNodesOrThrow(this.topologyId);
   }
 
   /** Plans the removal from the current state. @throws Failure when this option is no longer available */
@@ -188,7 +193,7 @@ class NodeRemover {
     const name = topology.nodes.find((n) => n.id === nodeId)?.name ?? nodeId;
     const removal = planNodeRemoval(topology, nodeId);
     if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', name, removal.why));
-    const plan = removal.plans.find((p) => p.way === strategy);
+    const plan = removal.plans.find((p) => p.strategy === strategy);
     if (!plan)
       throw new Failure(text('{0} can no longer be removed with the chosen method', name), {
         next: text(
@@ -206,22 +211,24 @@ class NodeRemover {
     migrations: MigrationRegistry,
     options: SlotMoveOptions,
   ): Promise<readonly Text[]> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     let remarks: readonly Text[] = [];
     if (plan.slotMoves.length > 0) {
-      const moveResult = await withoutReplicaMigration(monitor, [...plan.leavers, ...plan.repointed], () =>
-        moveSlots({ monitor, operation }, migrations, topology.id, plan.slotMoves, options),
+      const moveResult = await withoutReplicaMigration(
+        monitor,
+        [...plan.nodesToRemove, ...plan.replicasToReassign],
+        () => moveSlots({ monitor, operation }, migrations, topology.id, plan.slotMoves, options),
       );
       if (moveResult.outcome === 'cancelled') throw new Cancelled();
       remarks = moveResult.remarks;
     }
     await this.waitUntilSlotless(topology, plan.node);
     // Also after a move, during which a client may have loaded a library.
-    const drainedTopology = await monitor.query(topology.id);
+    const drainedTopology = await monitor.queryNodesOrThrow(topology.id);
     const nonKeyDataRemarks = await preserveNonKeyData(
       monitor,
       drainedTopology,
-      plan.leavers,
+      plan.nodesToRemove,
       operation,
       'copy',
     );
@@ -234,43 +241,43 @@ class NodeRemover {
    * drained master and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
    */
   #retryWhileLoading(step: () => Promise<void>): Promise<void> {
-    const { operation } = this.work;
+    const { operation } = this.scope;
     const what = text('Waiting for the nodes to load their data');
     let isWaitReported = false;
     const attempt = () =>
       step().catch((error: unknown) => {
         if (!isLoadingError(error)) throw error;
-        if (!isWaitReported) operation.step(what);
+        if (!isWaitReported) operation.reportStep(what);
         isWaitReported = true;
         return new ConditionNotMet(errorMessage(error));
       });
     return waitUntil(what, attempt, {
       signal: operation.signal,
       timeoutMs: FULL_SYNC_TIMEOUT_MS,
-      everyMs: 100,
+      pollIntervalMs: 100,
     });
   }
 
   async removeAndVerify(topology: TopologySnapshot, plan: RemovalTarget): Promise<Text[]> {
-    const { monitor, operation } = this.work;
-    const removedIds = new Set(plan.leavers.map((removedNode) => removedNode.id));
+    const { monitor, operation } = this.scope;
+    const removedIds = new Set(plan.nodesToRemove.map((removedNode) => removedNode.id));
     const remainingTopology = { ...topology, nodes: topology.nodes.filter((n) => !removedIds.has(n.id)) };
     // The removed node may hold the completeness mark and the key of the certificate authority, so a remaining node gets
     // both.
     const remainingContainers = [...remainingTopology.nodes]
       .sort((a, b) => a.index - b.index)
       .map(requireContainer)
-      .filter(({ machineIsAway }) => !machineIsAway);
+      .filter(({ isMachineUnreachable: machineIsAway }) => !machineIsAway);
     const [firstContainer] = remainingContainers;
     if (firstContainer) {
       const engine = await monitor.connect();
       await writeCompletionMarker(engine, remainingContainers);
       if (topology.spec?.tls) await copyCaKey(engine, topology, firstContainer.id);
     }
-    const removedNodes = topology.nodes.filter((n) => removedIds.has(n.id)).map(toRemovedNode);
+    const removedNodes = topology.nodes.filter((n) => removedIds.has(n.id)).map(toNodeBeingRemoved);
     await forgetAndRemoveNodes({ monitor, topology, operation }, removedNodes);
     // From here on the node is gone, so errors must not suggest removing it again.
-    if (plan.quorum !== undefined) await this.#lowerQuorum(remainingTopology, plan.node, plan.quorum);
+    if (plan.newQuorum !== undefined) await this.#lowerQuorum(remainingTopology, plan.node, plan.newQuorum);
     return this.#checkRemaining(remainingTopology, plan.node);
   }
 
@@ -280,7 +287,7 @@ class NodeRemover {
     quorum: number,
   ): Promise<void> {
     try {
-      const sentinels = (await respondingNodeHandles(this.work.monitor, remainingTopology)).filter(
+      const sentinels = (await respondingNodeHandles(this.scope.monitor, remainingTopology)).filter(
         (m) => m.role === 'sentinel',
       );
       await setSentinelQuorum(sentinels, monitoredMasterName(remainingTopology), quorum);
@@ -301,14 +308,14 @@ class NodeRemover {
   }
 
   async #checkRemaining(remainingTopology: TopologySnapshot, removedNode: NodeRef): Promise<Text[]> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     // A node that was already unresponsive would fail checks that are not about it.
     const unresponsiveNode = remainingTopology.nodes.find((n) => observedRole(n) === undefined);
     if (unresponsiveNode)
       return [
         text('The remaining nodes were not checked, because {0} is not responding.', unresponsiveNode.name),
       ];
-    operation.step(text('Checking the remaining nodes'));
+    operation.reportStep(text('Checking the remaining nodes'));
     try {
       const expectation = {
         shape: remainingTopology.shape,
@@ -329,7 +336,7 @@ class NodeRemover {
         ...causeOptionsOf(error),
         next: text('Use {0} to see what is wrong.', userActionTitle('showStatus')),
         remedies: ['openDashboard', 'showLog'],
-        about: remainingTopology.id,
+        remedyTargetId: remainingTopology.id,
       });
     }
   }
@@ -338,7 +345,7 @@ class NodeRemover {
    * Waits until every node knows that a master has no slots left: a node that believes otherwise refuses to forget it.
    */
   waitUntilSlotless(topology: TopologySnapshot, node: NodeRef): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const what = text('waiting for every node to see that {0} has no slots', node.name);
     const isOwner = ({ ip, port, slots }: ClusterPeer) =>
       ip === node.ip && port === node.port && slots.length > 0;
@@ -355,7 +362,7 @@ class NodeRemover {
       await waitUntil(what, check, {
         signal: operation.signal,
         timeoutMs: SLOT_RELEASE_TIMEOUT_MS,
-        everyMs: 50,
+        pollIntervalMs: 50,
       });
     });
   }
@@ -366,21 +373,21 @@ class NodeRemover {
    * @throws Failure, Cancelled
    */
   async #reassignReplicas(plan: NodeRemovalPlan): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const { topologyId } = this;
-    if (plan.repointed.length === 0) return;
-    const topology = await monitor.query(topologyId);
+    if (plan.replicasToReassign.length === 0) return;
+    const topology = await monitor.queryNodesOrThrow(topologyId);
     const nodes = await createNodeHandles(monitor, topology);
     const handlesById = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
     const isStaying = ({ id }: NodeSnapshot): boolean =>
-      ![...plan.leavers, ...plan.repointed].some((n) => n.id === id);
+      ![...plan.nodesToRemove, ...plan.replicasToReassign].some((n) => n.id === id);
     // The remaining masters with slots, by id, with the number of replicas that stay with each.
     const replicaCounts = new Map<string, number>();
     for (const { master, replicas } of topologyStructure(topology).shards)
       if (master && isStaying(master) && claimedSlotsOf(master).length > 0)
         replicaCounts.set(master.id, replicas.filter(isStaying).length);
     const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
-    for (const replica of plan.repointed) {
+    for (const replica of plan.replicasToReassign) {
       const sameMachinePenalty = (id: string) => Number(machineOf(id) === machineOf(replica.id));
       const [bestEntry] = [...replicaCounts].sort(
         (a, b) => sameMachinePenalty(a[0]) - sameMachinePenalty(b[0]) || a[1] - b[1],
@@ -390,7 +397,7 @@ class NodeRemover {
       if (!bestEntry || !node || !master) throw new Failure(text('Node {0} no longer exists.', replica.name));
       replicaCounts.set(bestEntry[0], bestEntry[1] + 1);
       await operation.assertLockHeld?.();
-      operation.step(text('{0} follows {1}', node.name, master.name));
+      operation.reportStep(text('{0} follows {1}', node.name, master.name));
       await this.#retryWhileLoading(() => clusterReplicate(node, master));
       await waitForLinkUp(node, operation.signal, FULL_SYNC_TIMEOUT_MS);
     }
@@ -408,26 +415,29 @@ const MAX_CONCURRENT_REMOVALS = 3;
  * continues where it stopped.
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
-export async function forgetAndRemoveNodes(task: Task, removedNodes: readonly RemovedNode[]): Promise<void> {
-  const { monitor, topology, operation } = task;
+export async function forgetAndRemoveNodes(
+  scope: TopologyOperationScope,
+  removedNodes: readonly NodeBeingRemoved[],
+): Promise<void> {
+  const { monitor, topology, operation } = scope;
   const engine = await monitor.connect();
   const nodes = await respondingNodeHandles(monitor, topology, removedNodes);
   await operation.assertLockHeld?.();
   // Stopped servers cannot introduce themselves again.
   await forEachLimit(removedNodes, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
-    operation.step(text('Stopping {0}', removedNode.name));
+    operation.reportStep(text('Stopping {0}', removedNode.name));
     await stopContainer(engine, removedNode.containerId, {}, operation.signal);
   });
   if (topology.shape === 'cluster') {
-    operation.step(text('The other nodes forget {0}', joinNames(removedNodes)));
+    operation.reportStep(text('The other nodes forget {0}', joinNames(removedNodes)));
     await makeClusterForgetNodes(nodes, removedNodes, operation.signal);
   }
-  await makeSentinelsForgetNodes(task, nodes, removedNodes);
-  if (removedNodes.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(task, removedNodes);
+  await makeSentinelsForgetNodes(scope, nodes, removedNodes);
+  if (removedNodes.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(scope, removedNodes);
   await operation.assertLockHeld?.();
   // Containers and volumes that are already gone are ignored.
   await forEachLimit(removedNodes, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
-    operation.step(text('Removing {0}', removedNode.name));
+    operation.reportStep(text('Removing {0}', removedNode.name));
     await removeContainer(engine, removedNode.containerId);
     if (removedNode.volume !== undefined) await removeVolume(engine, removedNode.volume);
   });
@@ -441,11 +451,13 @@ export async function forgetAndRemoveNodes(task: Task, removedNodes: readonly Re
 
 /** If a master has died or restarted since the snapshot, a removed node's volume may hold the last copy. @throws Failure */
 async function assertMastersSurvived(
-  task: Task<TopologyReader>,
-  removedNodes: readonly RemovedNode[],
+  scope: TopologyOperationScope<TopologyReader>,
+  removedNodes: readonly NodeBeingRemoved[],
 ): Promise<void> {
-  const { monitor, topology: topologyBefore } = task;
-  const runIds = new Set((await monitor.query(topologyBefore.id, { retry: true })).nodes.map(runIdOf));
+  const { monitor, topology: topologyBefore } = scope;
+  const runIds = new Set(
+    (await monitor.queryNodesOrThrow(topologyBefore.id, { retry: true })).nodes.map(runIdOf),
+  );
   const lostMaster = topologyBefore.nodes
     .filter(({ container }) => !removedNodes.some(({ containerId }) => containerId === container?.id))
     .find((node) => observedRole(node) === 'master' && !runIds.has(runIdOf(node)));
@@ -465,9 +477,9 @@ async function assertMastersSurvived(
 }
 
 /** The nodes that an addition has created so far, as listed by the engine. @throws Failure */
-export async function listNodesOfAddition(engine: Engine, additionId: string): Promise<RemovedNode[]> {
+export async function listNodesOfAddition(engine: Engine, additionId: string): Promise<NodeBeingRemoved[]> {
   const rows = await listTopologyContainers(engine);
-  return rows.flatMap(({ labels, facts, rawLabels }) => {
+  return rows.flatMap(({ nodeLabels: labels, facts, rawLabels }) => {
     if (!labels || rawLabels[LABEL.addition] !== additionId) return [];
     const { node: name, role, port } = labels;
     return { name, role, ip: facts.ip, port, containerId: facts.id, volume: facts.volumeName };

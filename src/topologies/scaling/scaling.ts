@@ -11,7 +11,7 @@ import { findNodeByName, mastersOf, sentinelNodes } from '../../core/model/topol
 import { selectNode } from '../../core/select-node';
 import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { proposeFailover } from '../failover/failover';
-import { describeFailoverSteps } from '../failover/failover-plan';
+import { describeNodeCommandSteps } from '../failover/failover-plan';
 import { outcomeWithRemarks } from '../operations/activity-entry';
 import { type Proposal, withoutRoutineRemarks } from '../proposal';
 import { runOperation } from '../run-operation';
@@ -39,8 +39,12 @@ export async function growTopology(
   const describeEnd = outcomeWithRemarks(addedMessage);
   const options = {
     progressTitle: text('Adding {0}', names),
-    effects: { starts: nodeIds },
-    entry: { nodes: nodeIds, stepActions: ['making', 'start'] as const, describeOutcome: describeEnd },
+    intendedEffects: { starts: nodeIds },
+    activityEntry: {
+      nodes: nodeIds,
+      actionsShownAsSteps: ['making', 'start'] as const,
+      describeOutcome: describeEnd,
+    },
   };
   const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
     addNodes({ monitor: app.monitor, operation: innerOperation }, plan),
@@ -50,7 +54,7 @@ export async function growTopology(
 }
 
 /** Finishes an addition that was interrupted because its window closed. @returns remarks. @throws Failure, Cancelled */
-export const resumeAddition = (
+export const resumeNodeAddition = (
   app: Application,
   topology: TopologySnapshot,
   { id, name }: JoiningNode,
@@ -61,7 +65,7 @@ export const resumeAddition = (
   );
 
 /** Removes what is left of an interrupted addition. @throws Failure, Cancelled */
-export function discardAddition(
+export function discardNodeAddition(
   app: Application,
   topology: TopologySnapshot,
   additionId: string,
@@ -70,7 +74,7 @@ export function discardAddition(
   const progressTitle = text('Removing nodes that were only partly added');
   return runOperation(app, topology, { progressTitle }, operation, async (innerOperation) => {
     await removeUnfinishedAddition({ monitor: app.monitor, topology, operation: innerOperation }, additionId);
-    await app.monitor.relist();
+    await app.monitor.relistTopologies();
   });
 }
 
@@ -82,23 +86,27 @@ export async function shrinkTopology(
   operation: OperationContext,
 ): Promise<Text> {
   const { monitor, migrations } = app;
-  const names = joinNames(plan.leavers);
-  const nodeIds = plan.leavers.map((l) => l.id);
+  const names = joinNames(plan.nodesToRemove);
+  const nodeIds = plan.nodesToRemove.map((l) => l.id);
   const removedMessage = text('Removed from {1}: {0}', names, topology.name);
   const describeEnd = outcomeWithRemarks(removedMessage);
   const options = {
     progressTitle: text('Removing {0}', names),
-    effects: nodeRemovalEffects(topology, nodeIds),
-    entry: { nodes: nodeIds, stepActions: ['end', 'removal'] as const, describeOutcome: describeEnd },
+    intendedEffects: nodeRemovalEffects(topology, nodeIds),
+    activityEntry: {
+      nodes: nodeIds,
+      actionsShownAsSteps: ['end', 'removal'] as const,
+      describeOutcome: describeEnd,
+    },
   };
-  const slotMoveOptions = { blockBudgetMs: app.maxBlockingCallMs() };
+  const slotMoveOptions = { maxMigrateCallMs: app.maxBlockingCallMs() };
   const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
     removeNode(
       { monitor, operation: innerOperation },
       migrations,
       topology.id,
       plan.node.id,
-      plan.way,
+      plan.strategy,
       slotMoveOptions,
     ),
   );
@@ -111,7 +119,7 @@ export interface ScalingOutcome {
   readonly summary: Text;
 }
 
-export interface AdditionInput {
+export interface NodeAdditionInput {
   readonly kind: 'replica' | 'shard' | 'sentinels';
   /** The master that a new replica follows; the only one if omitted. */
   readonly of?: string;
@@ -124,10 +132,10 @@ export interface AdditionInput {
 }
 
 /** Plans the addition of nodes. @throws Failure */
-export async function proposeAddition(
+export async function proposeNodeAddition(
   app: Application,
   topology: TopologySnapshot,
-  input: AdditionInput,
+  input: NodeAdditionInput,
 ): Promise<Proposal<ScalingOutcome>> {
   assertActionPossible(topology, 'addNodes');
   const plan = await prepareNodeAddition(app.monitor, topology.id, toAdditionRequest(topology, input));
@@ -135,14 +143,14 @@ export async function proposeAddition(
   return {
     title: text('Add {0}?', nodes.join(', ')),
     remarks: plan.remarks,
-    lines: describeFailoverSteps(plan.steps),
+    stepLines: describeNodeCommandSteps(plan.steps),
     run: async (operation) => ({ nodes, summary: await growTopology(app, topology, plan, operation) }),
   };
 }
 
 function toAdditionRequest(
   topology: TopologySnapshot,
-  { kind, of, replicas = 1, count, quorum }: AdditionInput,
+  { kind, of, replicas = 1, count, quorum }: NodeAdditionInput,
 ): NodeAdditionRequest {
   switch (kind) {
     case 'shard':
@@ -154,7 +162,7 @@ function toAdditionRequest(
           why: masters.map(({ name }) => name).join(', '),
           remedies: ['chooseMaster'],
         });
-      return { kind, of: selectNode(topology, of).id };
+      return { kind, masterId: selectNode(topology, of).id };
     }
     case 'sentinels': {
       const existingCount = sentinelNodes(topology).length;
@@ -183,19 +191,19 @@ export function proposeNodeRemovals(
   const removal = planNodeRemoval(topology, findNodeByName(topology, nodeName).id);
   if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', nodeName, removal.why));
   const plans = removal.plans.filter(
-    ({ way }, i) => strategy === undefined || strategy === way || strategy === i + 1,
+    ({ strategy: way }, i) => strategy === undefined || strategy === way || strategy === i + 1,
   );
   if (plans.length === 0)
     throw new Failure(text('{0} cannot be removed with this strategy', nodeName), {
-      why: `possible: ${removal.plans.map(({ way }) => way).join(', ')}`,
+      why: `possible: ${removal.plans.map(({ strategy: way }) => way).join(', ')}`,
     });
   return plans.map((plan) => {
-    const nodes = plan.leavers.map(({ name }) => name);
+    const nodes = plan.nodesToRemove.map(({ name }) => name);
     return {
       plan,
       title: text('Remove {0}?', nodes.join(', ')),
       remarks: plan.remarks,
-      brief: [
+      disruptionSummary: [
         ...(plan.successor ? [text('{0} becomes master first.', plan.successor.name)] : []),
         ...(plan.slotMoves.length > 0
           ? [text('Its slots move to other masters first, with their keys.')]
@@ -206,13 +214,14 @@ export function proposeNodeRemovals(
           text('For 60 s, the other nodes do not let {0} rejoin the cluster', ''),
         ),
       ],
-      lines: describeFailoverSteps(plan.steps),
-      async check(operation) {
+      stepLines: describeNodeCommandSteps(plan.steps),
+      async runPreflightChecks(operation) {
         if (plan.successor)
-          await proposeFailover(app, topology, { node: plan.successor.name }).check?.(operation);
+          await proposeFailover(app, topology, { node: plan.successor.name }).runPreflightChecks?.(operation);
         else if (plan.slotMoves.length > 0)
           await checkSlotMoves({ monitor: app.monitor, topology, operation }, plan.slotMoves);
-        else await checkNonKeyDataPreserved({ monitor: app.monitor, topology, operation }, plan.leavers);
+        else
+          await checkNonKeyDataPreserved({ monitor: app.monitor, topology, operation }, plan.nodesToRemove);
       },
       run: async (operation) => ({ nodes, summary: await shrinkTopology(app, topology, plan, operation) }),
     };

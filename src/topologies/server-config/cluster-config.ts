@@ -18,7 +18,7 @@ interface NewClusterNode extends Pick<NodesConfLine, 'address' | 'port'> {
  * and takes over. The reason: a server that starts as master refuses writes for two seconds (CLUSTER_WRITABLE_DELAY,
  * cluster_legacy.c), but a replica that takes over does not. The detour halves the time it takes to create a small cluster.
  */
-export function newClusterLines(
+export function initialNodesConfLines(
   nodes: readonly NewClusterNode[],
   masterCount: number,
   randomId: () => string,
@@ -86,7 +86,7 @@ const MAX_MASTERS_FOR_TAKEOVER = 8;
 
 /**
  * Whether the intended masters start as replicas and take over their shards, which saves two seconds (see
- * `newClusterLines`). Only in small clusters: if a server learns that a node was a replica only after learning that it
+ * `initialNodesConfLines`). Only in small clusters: if a server learns that a node was a replica only after learning that it
  * is now master, it makes the two each other's replica and follows the cycle forever (Redis 7.2 to 8.0; valkey#1015,
  * valkey#609). That takes messages that overtake each other, which happens with many nodes on few cores.
  */

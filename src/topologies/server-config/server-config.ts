@@ -50,7 +50,7 @@ export function dataNodeConf(
   ];
   if (serverSupports(server, 'enableDebugCommand')) lines.push('enable-debug-command local');
   if (spec.maxmemoryMb !== undefined) lines.push(`maxmemory ${spec.maxmemoryMb}mb`);
-  lines.push(...dataAuthLines(spec, secrets, server));
+  lines.push(...dataNodeAuthLines(spec, secrets, server));
   if (spec.shape === 'cluster') {
     lines.push(
       'cluster-enabled yes',
@@ -117,7 +117,7 @@ export function sentinelAuthCommand(masterName: string, { user, password }: Logi
  * Who can log in to a data node, and how it logs in to its master. The same on every node, since any of them can become
  * master or replica.
  */
-export function dataAuthLines(spec: Spec, secrets: TopologySecrets, server: ServerVersion): string[] {
+export function dataNodeAuthLines(spec: Spec, secrets: TopologySecrets, server: ServerVersion): string[] {
   const users = aclUserOptionsOf(spec, secrets, server);
   if (users) return dataNodeAclLines(users);
   return secrets.password === undefined ? [] : requirepassConfigLines(secrets.password, spec.shape);
@@ -146,10 +146,10 @@ export function samePasswordForAllUsers(password: string): UserPasswords {
 
 function aclUserOptionsOf(
   spec: Spec,
-  { users }: TopologySecrets,
+  { userPasswords: users }: TopologySecrets,
   server: ServerVersion,
 ): AclUserOptions | undefined {
   return (
-    users && { shape: spec.shape, rights: spec.appRights ?? DEFAULT_APP_RIGHTS, server, passwords: users }
+    users && { shape: spec.shape, appRights: spec.appRights ?? DEFAULT_APP_RIGHTS, server, passwords: users }
   );
 }

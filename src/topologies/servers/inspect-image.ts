@@ -17,7 +17,7 @@ import { loadModuleLinesOf, moduleCleanupEntryPoint } from '../../core/model/con
 import { bundledSearchNeedsRelay, entryPointWithLoopbackRelay } from '../../core/model/config/loopback-relay';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
-import { CHOOSE_OFFICIAL_IMAGE } from '../../core/model/images/official-images';
+import { OFFICIAL_IMAGE_ADVICE } from '../../core/model/images/official-images';
 import { parseServerVersion, type ServerVersion } from '../../core/model/images/server-version';
 import type { BundledModules } from '../../core/model/observed/evidence/engine';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -30,11 +30,11 @@ import { LABEL } from '../../core/stored/labels';
 /** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
 export async function ensureImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {
   if (!(await hasImage(engine, image, operation.signal))) {
-    operation.step(text('Pulling {0}', image));
+    operation.reportStep(text('Pulling {0}', image));
     await pullImage(engine, image, {
       signal: operation.signal,
       onProgress: (fraction, what) =>
-        operation.step(
+        operation.reportStep(
           fraction === undefined ? what : text('Pulling {0}: {1} %', image, Math.round(fraction * 100)),
         ),
     });
@@ -44,8 +44,8 @@ export async function ensureImage(engine: Engine, image: string, operation: Oper
 
 /** Copies an image to those machines of a Swarm that lack it. They may not reach its registry. */
 async function copyToMachines(engine: Engine, image: string, operation: OperationContext): Promise<void> {
-  if (engine.members.length === 1) return;
-  const checks = engine.members.map(async (member) => ({
+  if (engine.memberEngines.length === 1) return;
+  const checks = engine.memberEngines.map(async (member) => ({
     member,
     hasCopy: await hasImage(member, image, operation.signal),
   }));
@@ -55,7 +55,7 @@ async function copyToMachines(engine: Engine, image: string, operation: Operatio
   const source = replies.find(({ hasCopy }) => hasCopy)?.member;
   for (const { member, hasCopy } of replies) {
     if (hasCopy || !source) continue;
-    operation.step(text('Copying {0} to {1}', image, member.name));
+    operation.reportStep(text('Copying {0} to {1}', image, member.name));
     await copyImage(source, member, image, operation.signal);
   }
 }
@@ -86,7 +86,7 @@ interface ServerUser {
 const DROP_ROOT_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID'];
 
 /** The content of a file in an image; empty if there is none. */
-type ReadFromImage = (path: string) => Promise<string>;
+type ImageFileReader = (path: string) => Promise<string>;
 
 /**
  * The user that servers run as. It is always the official images' user, so that a node's files fit every image that it
@@ -96,7 +96,7 @@ type ReadFromImage = (path: string) => Promise<string>;
  * @throws Failure, Cancelled
  */
 async function chooseServerUser(
-  readImageFile: ReadFromImage,
+  readImageFile: ImageFileReader,
   imageUser: string,
   dataFolderOwner: { readonly uid: number; readonly gid: number } | undefined,
 ): Promise<ServerUser> {
@@ -170,7 +170,7 @@ async function runVersionCommand(engine: Engine, image: string, signal: AbortSig
 function notAServerFailure(image: string, why = ''): Failure {
   return new Failure(text('There is no Redis or Valkey server in the image {0}', image), {
     why,
-    next: CHOOSE_OFFICIAL_IMAGE,
+    next: OFFICIAL_IMAGE_ADVICE,
     remedies: ['chooseImage'],
   });
 }
@@ -187,7 +187,7 @@ export async function assertImageSupportsTls(
   const imageQuery = { name: 'tls', isValidResult: isBoolean, run: () => supportsTls(engine, image, signal) };
   if (await probeOncePerImage(engine, await inspectImage(engine, image, signal), imageQuery, signal)) return;
   throw new Failure(text('The server in the image {0} was built without TLS', image), {
-    next: CHOOSE_OFFICIAL_IMAGE,
+    next: OFFICIAL_IMAGE_ADVICE,
     remedies: ['chooseImage'],
   });
 }
@@ -222,8 +222,10 @@ export interface ImageStartOptions {
   readonly moduleConf: string;
 }
 
-/** The part that is read from the image's files. */
-type ImageStartFacts = Pick<ImageStartOptions, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
+/** The part that is read from the image's files. It is stored in a label, so its keys must not change. */
+interface ImageStartFacts extends Pick<ImageStartOptions, 'runsAs' | 'ownsFolder' | 'moduleConf'> {
+  readonly modules: { readonly from: readonly string[]; readonly configFile: string } | undefined;
+}
 
 /**
  * These facts reach a shell, a configuration file and the rights of a container, so only values that an image can yield
@@ -254,13 +256,17 @@ export async function readImageStartOptions(
     run: () => readStartFacts(engine, imageFacts, signal),
   };
   const startFacts = await probeOncePerImage(engine, imageFacts, imageQuery, signal);
-  const cleanupEntryPoint =
-    startFacts.modules && moduleCleanupEntryPoint(imageFacts.entrypoint, startFacts.modules);
+  const modules = startFacts.modules && {
+    modulePaths: startFacts.modules.from,
+    configFile: startFacts.modules.configFile,
+  };
+  const cleanupEntryPoint = modules && moduleCleanupEntryPoint(imageFacts.entrypoint, modules);
   const needsSearchRelay =
     cleanupEntryPoint && bundledSearchNeedsRelay(await detectVersion(engine, imageFacts, signal));
   const { user, capabilities } = startFacts.runsAs;
   return {
     ...startFacts,
+    modules,
     runsAs: { ...(user && { user }), capabilities },
     entryPoint: needsSearchRelay ? entryPointWithLoopbackRelay(cleanupEntryPoint) : cleanupEntryPoint,
     exportedEntryPoint: cleanupEntryPoint,
@@ -280,12 +286,14 @@ function readStartFacts(
   return withProbeContainer(engine, probe, async (containerId) => {
     const container = await inspectContainer(engine, containerId, signal);
     const dataFolderOwner = await readFolderOwner(engine, containerId, DATA_DIR, signal);
-    const readImageFile: ReadFromImage = async (path) =>
+    const readImageFile: ImageFileReader = async (path) =>
       String((await readRegularFile(engine, containerId, path, signal))?.content ?? '');
+    const runsAs = await chooseServerUser(readImageFile, user, dataFolderOwner);
+    const modules = await readBundledModules(engine, container, signal);
     const facts = {
-      runsAs: await chooseServerUser(readImageFile, user, dataFolderOwner),
+      runsAs,
       ownsFolder: dataFolderOwner?.uid === SERVER_UID,
-      modules: await readBundledModules(engine, container, signal),
+      modules: modules && { from: modules.modulePaths, configFile: modules.configFile },
       moduleConf: loadModuleLinesOf(await joinCommandAndScripts(readImageFile, cmd)),
     };
     // Had a prune removed the container meanwhile, its files would have seemed not to exist.
@@ -296,7 +304,7 @@ function readStartFacts(
 
 /** A command, followed by the content of the scripts in it. */
 async function joinCommandAndScripts(
-  readImageFile: ReadFromImage,
+  readImageFile: ImageFileReader,
   command: readonly string[],
 ): Promise<string> {
   const paths = command.filter((arg) => /^\/.*\.sh$/.test(arg));

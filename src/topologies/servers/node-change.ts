@@ -18,4 +18,4 @@ const shortImageName = (image: string): string =>
 export const needsImageChange = ({ container }: NodeSnapshot, { image }: RollingRestartChange): boolean =>
   image !== undefined && container !== undefined && shortImageName(container.image) !== shortImageName(image);
 
-export const isDataNode = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';
+export const isDataNode = ({ intendedRole: intended }: NodeSnapshot): boolean => intended !== 'sentinel';

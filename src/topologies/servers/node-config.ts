@@ -23,7 +23,7 @@ import { rethrowAsFailure } from '../nodes/server-errors';
 import { withBusProtectedModeAdapted } from '../server-config/cluster-bus';
 import {
   confFileName,
-  dataAuthLines,
+  dataNodeAuthLines,
   samePasswordForAllUsers,
   sentinelAuthLines,
 } from '../server-config/server-config';
@@ -33,7 +33,7 @@ import { isDataNode, needsImageChange, type RollingRestartChange } from './node-
 import { readContainerImageName } from './running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
-export interface NodeConfig {
+export interface NodeConfigFiles {
   readonly conf: string;
   readonly nodesConf?: string | undefined;
 }
@@ -56,7 +56,7 @@ export async function readNodeConfig(
   node: NodeSnapshot,
   containerId: string = requireContainer(node).id,
   folder: string = DATA_DIR,
-): Promise<NodeConfig> {
+): Promise<NodeConfigFiles> {
   const read = async (name: string): Promise<string | undefined> =>
     (await readContainerFile(engine, containerId, `${folder}/${name}`))?.toString('latin1');
   const conf = await read(confFileNameOf(node));
@@ -74,17 +74,17 @@ export const serverOwnedTarFile = (path: string, latin1: string): TarFile => ({
   ...SERVER_ONLY_FILE_ATTRIBUTES,
 });
 
-export const nodeConfigTarFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
+export const nodeConfigTarFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfigFiles): TarFile[] => [
   serverOwnedTarFile(confFileNameOf(node), conf),
   ...(nodesConf === undefined ? [] : [serverOwnedTarFile(NODES_CONF, nodesConf)]),
 ];
 
-/** Text as the bytes of its UTF-8 form, which is how {@link NodeConfig} holds it. */
+/** Text as the bytes of its UTF-8 form, which is how {@link NodeConfigFiles} holds it. */
 export const utf8AsLatin1 = (lines: string): string => Buffer.from(lines).toString('latin1');
 
-const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
-  remove,
-  add: add.map((line) => utf8AsLatin1(line.trim())),
+const inLatin1 = ({ directivesToRemove: remove, linesToAdd: add }: ConfigChange): ConfigChange => ({
+  directivesToRemove: remove,
+  linesToAdd: add.map((line) => utf8AsLatin1(line.trim())),
 });
 
 /**
@@ -96,10 +96,10 @@ export async function configAfterChange(
   engine: Engine,
   spec: Spec | undefined,
   node: NodeSnapshot,
-  { conf, nodesConf }: NodeConfig,
+  { conf, nodesConf }: NodeConfigFiles,
   { image, config }: RollingRestartChange,
   writerImage?: string,
-): Promise<NodeConfig> {
+): Promise<NodeConfigFiles> {
   const sourceImage = writerImage ?? (await readContainerImageName(engine, requireContainer(node).id));
   const kind = isDataNode(node) ? 'data' : 'sentinel';
   const sourceTraits = await readImageTraits(engine, sourceImage);
@@ -120,7 +120,11 @@ async function readImageTraits(engine: Engine, image: string): Promise<ImageTrai
   const server = await readServerVersion(engine, image, NEVER_ABORTED);
   const { modules, moduleConf } = await readImageStartOptions(engine, image, NEVER_ABORTED);
   const loadedModulePaths = parseDirectives(moduleConf).flatMap(([, path]) => path ?? []);
-  return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loadedModulePaths] };
+  return {
+    serverVersion: server,
+    moduleConf,
+    modulePaths: [...(modules?.modulePaths ?? []), ...loadedModulePaths],
+  };
 }
 
 /**
@@ -170,7 +174,7 @@ export async function findNodesLackingChange(
 
 /** The traits of an image that a configuration file has to take into account. */
 export interface ImageTraits {
-  readonly server: ServerVersion;
+  readonly serverVersion: ServerVersion;
   /** The files and folders of the modules that come with it. */
   readonly modulePaths: readonly string[];
   /** The lines that load the modules which its entry point does not load. */
@@ -205,13 +209,13 @@ export function adaptConfigToImage(
     ].join(' ');
   });
   const lacksDebug =
-    !serverSupports(oldImage.server, 'enableDebugCommand') &&
+    !serverSupports(oldImage.serverVersion, 'enableDebugCommand') &&
     !lines.some((line) => /^enable-debug-command /.test(line));
-  if (kind === 'data' && lacksDebug && serverSupports(newImage.server, 'enableDebugCommand'))
+  if (kind === 'data' && lacksDebug && serverSupports(newImage.serverVersion, 'enableDebugCommand'))
     adaptedLines.push('enable-debug-command local');
   const adaptedConf = `${adaptedLines.join('\n')}\n`;
   return kind === 'data'
-    ? withBusProtectedModeAdapted(adaptedConf, newImage.server) + newImage.moduleConf
+    ? withBusProtectedModeAdapted(adaptedConf, newImage.serverVersion) + newImage.moduleConf
     : adaptedConf;
 }
 
@@ -219,11 +223,11 @@ export function adaptConfigToImage(
 function generatedUserLines(
   kind: 'data' | 'sentinel',
   spec: Spec | undefined,
-  { server }: ImageTraits,
+  { serverVersion: server }: ImageTraits,
 ): string[][] {
   if (!spec || spec.auth === 'none') return [];
-  const secrets = spec.auth === 'users' ? { users: samePasswordForAllUsers('') } : { password: '' };
-  const authLines = kind === 'data' ? dataAuthLines : sentinelAuthLines;
+  const secrets = spec.auth === 'users' ? { userPasswords: samePasswordForAllUsers('') } : { password: '' };
+  const authLines = kind === 'data' ? dataNodeAuthLines : sentinelAuthLines;
   return authLines(spec, secrets, server)
     .map((line) => line.split(' '))
     .filter(([directive]) => directive === 'user');

@@ -19,7 +19,7 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import type { NodeConnection } from '../../core/redis/connection';
 import { allowsAllWithoutPassword } from '../../core/stored/node-files';
 import { isExpectedError } from '../nodes/server-errors';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { readServerVersion } from './inspect-image';
 import { utf8AsLatin1 } from './node-config';
 import { readContainerImageName } from './running-image';
@@ -38,7 +38,9 @@ export async function addAclUsersToSentinels(
   if (topology?.origin !== 'created' || topology.spec?.auth !== 'password') return;
   const sentinels = topology.nodes
     .filter(hasContainer)
-    .filter(({ intended, container }) => intended === 'sentinel' && container.state !== 'paused')
+    .filter(
+      ({ intendedRole: intended, container }) => intended === 'sentinel' && container.state !== 'paused',
+    )
     .map((node) => new SentinelSecurer(monitor, topologyId, node));
   const unprotectedSentinels = await filterSucceeding(sentinels, (one) => one.admitsAnonymousClients());
   if (unprotectedSentinels.length === 0) return;
@@ -59,7 +61,7 @@ export async function addAclUsersToSentinels(
       warnOnError(monitor.log, `${node.name} may still need no login`, isExpectedError);
     const succeeds = (sentinel: SentinelSecurer) =>
       action(sentinel).then((result) => result !== false, warnStillUnprotected(sentinel));
-    const results = await settleAll(candidates.map(succeeds));
+    const results = await awaitAllThenThrow(candidates.map(succeeds));
     return candidates.filter((_, i) => results[i]);
   }
 }
@@ -104,7 +106,7 @@ class SentinelSecurer {
   /** Makes the sentinel accept and send the login, but takes no permission away yet. */
   async addLogin(): Promise<void> {
     const [, adminCommand = [], ...peerLoginCommands] = await this.#commands();
-    await (await this.#connection()).runAll([adminCommand, ...peerLoginCommands]);
+    await (await this.#connection()).runAllOrThrow([adminCommand, ...peerLoginCommands]);
   }
 
   /**
@@ -126,7 +128,7 @@ class SentinelSecurer {
       clientAddressOf(client),
     ]);
     const commands = [defaultUserCommand, ...killCommands, ['SENTINEL', 'FLUSHCONFIG']];
-    await (await this.#connection()).runAll(commands);
+    await (await this.#connection()).runAllOrThrow(commands);
   }
 
   /** Edits the file of a stopped sentinel, so that it is secured and can ask for votes, whoever starts it. */

@@ -30,23 +30,23 @@ const PORT_TAKEN_PATTERN = /address already in use/i;
 interface TemporaryServerOptions extends Omit<HelperContainerOptions, 'script' | 'name'> {
   readonly name: string;
   /** Shell commands: what has to succeed first, and the server itself. */
-  readonly setup: string;
+  readonly setupScript: string;
   readonly command: string;
   readonly waitMessage: Text;
   /** Puts the server's files into its container. */
-  fill(containerId: string, port: number): Promise<void>;
-  login(): Promise<Login | undefined>;
+  copyFilesInto(containerId: string, port: number): Promise<void>;
+  readLogin(): Promise<Login | undefined>;
   /** Explains why it exited or gave up instead of starting. */
-  failure(output: string): Failure;
+  startFailureFrom(output: string): Failure;
 }
 
 /** A server without a network, reached through the engine. It ends when our process does. */
-export interface TemporaryServer extends Pick<HelperContainer, 'output' | 'hasEnded'> {
+export interface TemporaryServer extends Pick<HelperContainer, 'output' | 'hasExited'> {
   readonly name: string;
   readonly connection: NodeConnection;
   readonly containerId: string;
   /** Stops and removes it. @throws Failure */
-  end(): Promise<void>;
+  stopAndRemove(): Promise<void>;
 }
 
 /** Returns when the server has loaded its data. @throws Failure, Cancelled; nothing is left behind then */
@@ -55,7 +55,16 @@ export async function startTemporaryServer(
   options: TemporaryServerOptions,
   signal: AbortSignal,
 ): Promise<TemporaryServer> {
-  const { name, setup, command, waitMessage, fill, login, failure, ...attachOptions } = options;
+  const {
+    name,
+    setupScript: setup,
+    command,
+    waitMessage,
+    copyFilesInto: fill,
+    readLogin: login,
+    startFailureFrom: failure,
+    ...attachOptions
+  } = options;
   // The shell turns into the server; a process beside it stops the server when the input closes.
   const script = `${setup} || exit; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command}`;
   for (let attemptsLeft = 30; ; attemptsLeft--) {
@@ -72,17 +81,17 @@ export async function startTemporaryServer(
       connection.close();
       await helper.release();
     };
-    const hasEnded = (): boolean => helper.hasEnded() || hasLoggedFatalError(helper.output());
+    const hasEnded = (): boolean => helper.hasExited() || hasLoggedFatalError(helper.output());
     let hasFailed = false;
     const isReady = async (): Promise<true | ConditionNotMet> => {
-      if (hasFailed || helper.hasEnded()) throw failure(helper.output());
+      if (hasFailed || helper.hasExited()) throw failure(helper.output());
       // The failure is thrown in the next poll, because the cause follows the first line of a crash report.
       hasFailed = hasEnded();
       return READY_PATTERN.test(helper.output()) || new ConditionNotMet(`${name}: still loading`);
     };
     try {
-      await waitUntil(waitMessage, isReady, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 50 });
-      return { ...helper, name, connection, containerId: helper.id, hasEnded, end: stopAndRemove };
+      await waitUntil(waitMessage, isReady, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS, pollIntervalMs: 50 });
+      return { ...helper, name, connection, containerId: helper.id, hasExited: hasEnded, stopAndRemove };
     } catch (error) {
       await stopAndRemove();
       if (attemptsLeft === 0 || !PORT_TAKEN_PATTERN.test(helper.output())) throw error;
@@ -108,6 +117,6 @@ export async function waitUntilLoaded(
   await waitUntil(text('{0} is loading its data', node.name), hasLoaded, {
     signal: NEVER_ABORTED,
     timeoutMs: DATA_LOAD_TIMEOUT_MS,
-    everyMs: 50,
+    pollIntervalMs: 50,
   });
 }

@@ -10,18 +10,18 @@ import { quoteConfigArg, quoteShellArg } from '../../core/model/quoting';
 import { text } from '../../core/model/text';
 import { requireContainer, usesTls } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { findStartupError, snapshotLoadFailure } from '../nodes/load-failure';
+import { findStartupError, rdbLoadFailure } from '../nodes/load-failure';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { serverStartCommand } from '../server-config/server-config';
 import { readImageStartOptions, readServerVersion, SERVER_GID, SERVER_UID } from './inspect-image';
-import { type NodeConfig, nodeConfigTarFiles } from './node-config';
+import { type NodeConfigFiles, nodeConfigTarFiles } from './node-config';
 import { startTemporaryServer, type TemporaryServer } from './temporary-server';
 
 export interface TrialServerOptions extends NodeInTopology {
   readonly image: string;
-  readonly config: NodeConfig;
+  readonly config: NodeConfigFiles;
   /** A snapshot to load; without one, only the configuration is tried. */
-  readonly snapshot?: { readonly container: string; readonly path: string };
+  readonly rdbFile?: { readonly container: string; readonly path: string };
 }
 
 /** A temporary server exited instead of starting. */
@@ -46,12 +46,15 @@ export async function withTrialServer<T>(
   signal: AbortSignal,
   use: (server: TemporaryServer) => Promise<T>,
 ): Promise<T> {
-  const { topology, node, image, snapshot } = trial;
+  const { topology, node, image, rdbFile: snapshot } = trial;
   const engine = await monitor.connect();
   const { entrypoint } = await inspectImage(engine, image, signal);
   const { runsAs } = await readImageStartOptions(engine, image, signal);
   const version = await readServerVersion(engine, image, NEVER_ABORTED);
-  const command = [...entrypoint, ...serverStartCommand(version, node.intended === 'sentinel', TRIAL_DIR)];
+  const command = [
+    ...entrypoint,
+    ...serverStartCommand(version, node.intendedRole === 'sentinel', TRIAL_DIR),
+  ];
   const copyFilesIn = async (id: string, port: number): Promise<void> => {
     const folder = { path: posix.basename(TRIAL_DIR), mode: 0o700, uid: SERVER_UID, gid: SERVER_GID };
     const files = nodeConfigTarFiles(node, isolatedConfig(trial, port)).map((file) => ({
@@ -71,21 +74,21 @@ export async function withTrialServer<T>(
     image,
     user: runsAs.user ?? '',
     purpose: trialContainerPurpose(topology.id),
-    setup: `cd ${TRIAL_DIR}`,
+    setupScript: `cd ${TRIAL_DIR}`,
     command: command.map(quoteShellArg).join(' '),
     waitMessage: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
-    fill: copyFilesIn,
-    login: async () => monitor.targetTo(node.id)?.login?.(),
-    failure: (output: string) => trialFailure(trial, output),
+    copyFilesInto: copyFilesIn,
+    readLogin: async () => monitor.targetTo(node.id)?.readLogin?.(),
+    startFailureFrom: (output: string) => trialFailure(trial, output),
   };
   const server = await startTemporaryServer(engine, options, signal);
-  return use(server).finally(server.end);
+  return use(server).finally(server.stopAndRemove);
 }
 
 function isolatedConfig(
-  { config: { conf, nodesConf }, snapshot }: TrialServerOptions,
+  { config: { conf, nodesConf }, rdbFile: snapshot }: TrialServerOptions,
   port: number,
-): NodeConfig {
+): NodeConfigFiles {
   const snapshotLines = snapshot
     ? [
         'appendonly no',
@@ -96,7 +99,10 @@ function isolatedConfig(
   // The log has to say when the server is ready.
   const addedLines = [...snapshotLines, 'loglevel notice'];
   return {
-    conf: applyConfigChange(isolateConfForTrial(conf, port), { remove: [], add: addedLines }),
+    conf: applyConfigChange(isolateConfForTrial(conf, port), {
+      directivesToRemove: [],
+      linesToAdd: addedLines,
+    }),
     nodesConf: nodesConf && isolateNodesConfForTrial(nodesConf),
   };
 }
@@ -109,8 +115,8 @@ export const TRIAL_OVERRIDDEN_DIRECTIVES: readonly string[] = [
   'bind-source-addr',
 ];
 
-function trialFailure({ node, image, snapshot }: TrialServerOptions, output: string): Failure {
-  const loadError = snapshotLoadFailure(node.name, image, output);
+function trialFailure({ node, image, rdbFile: snapshot }: TrialServerOptions, output: string): Failure {
+  const loadError = rdbLoadFailure(node.name, image, output);
   const { why } = loadError;
   // Without an error message, the server was killed, which says nothing about its files.
   if (findStartupError(output) === undefined)
@@ -161,8 +167,8 @@ export function isolateConfForTrial(conf: string, port: number): string {
     .replace(/^(sentinel monitor \S+) \S+ \d+/gm, `$1 127.0.0.1 ${port}`)
     .replace(/^((?:tls-\S+|unixsocket) "?)\/data\//gm, `$1${TRIAL_DIR}/`);
   return applyConfigChange(isolatedConf, {
-    remove: LOCATION_DIRECTIVES,
-    add: [`port ${port}`, ...tlsLines, `dir ${TRIAL_DIR}`],
+    directivesToRemove: LOCATION_DIRECTIVES,
+    linesToAdd: [`port ${port}`, ...tlsLines, `dir ${TRIAL_DIR}`],
   });
 }
 

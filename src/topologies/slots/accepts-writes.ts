@@ -5,7 +5,7 @@ import { type RedisCommand, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
 import { rethrowAsFailure } from '../nodes/server-errors';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import type { SlotMoveWithKeyCounts } from './count-keys';
 import type { MigrationNode, MigrationNodePool } from './migration-node';
 
@@ -43,7 +43,7 @@ export async function probeWriteRefusal(
 ): Promise<ServerError | undefined> {
   const script = writeProbeScript(side === 'source' ? ' flags=allow-oom' : '');
   const [pong, info, scriptReply] = await controlConnection
-    .batchBytes(
+    .runAllSettledAsBytes(
       [['PING'], ['INFO', 'replication'], ['EVAL', script, '0', ...command]],
       timeLimits.stalledReply,
     )
@@ -65,20 +65,20 @@ export async function probeWriteRefusal(
  * @throws Failure with the server's reason
  */
 export async function assertMigrationNodesWritable(
-  nodes: Pick<MigrationNodePool, 'of'>,
+  nodes: Pick<MigrationNodePool, 'nodeById'>,
   moves: readonly SlotMoveWithKeyCounts[],
   method: MigrationMethod,
 ): Promise<void> {
-  await settleAll(
+  await awaitAllThenThrow(
     moves.map(async ({ from, to, slots }) => {
-      const slotWithKeys = slots.find(({ keys }) => keys > 0);
+      const slotWithKeys = slots.find(({ keyCount: keys }) => keys > 0);
       if (!slotWithKeys) return;
-      const source = nodes.of(from);
-      const target = nodes.of(to);
+      const source = nodes.nodeById(from);
+      const target = nodes.nodeById(to);
       const targetRejectsMessage = text('{0} rejects writes, so no keys can be moved to it', target.name);
       if (method === 'atomic') return assertWritable(target, 'target', [], targetRejectsMessage);
       // The ACL may depend on the key.
-      const [keysReply] = await source.controlConnection.batchBytes(
+      const [keysReply] = await source.controlConnection.runAllSettledAsBytes(
         [['CLUSTER', 'GETKEYSINSLOT', String(slotWithKeys.slot), '1']],
         timeLimits.stalledReply,
       );
@@ -109,7 +109,7 @@ async function assertWritable(
   command: RedisCommand,
   what: Text,
 ): Promise<void> {
-  const pollOptions = { timeoutMs: REPLICA_ACK_TIMEOUT_MS, everyMs: 100 };
+  const pollOptions = { timeoutMs: REPLICA_ACK_TIMEOUT_MS, intervalMs: 100 };
   const refusal = await poll(
     () => probeWriteRefusal(node, side, command),
     (error) => error?.code !== 'NOREPLICAS',

@@ -10,8 +10,8 @@ import type { ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import type { NodeConnection } from '../../core/redis/connection';
-import { ConnectionLost, isLoadingError, ServerError } from '../../core/redis/reply';
-import { settleAll } from '../nodes/wait';
+import { ConnectionLostError, isLoadingError, ServerError } from '../../core/redis/reply';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { assertMigrationNodesWritable } from './accepts-writes';
 import { copyNewlyLoadedLibraries } from './copy-non-key-data';
 import { countNodeKeysInSlots, type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
@@ -24,13 +24,17 @@ import {
 import type { MigrationContext } from './migrate';
 import { MAX_RESENDS, type MigrationNode, type MigrationNodePool, ownsAnySlot } from './migration-node';
 import { KeysMissingFailure, readKeyRemovalCounters } from './moved-key-verifier';
-import { atomicBatchesOf, losesRejectedMigrationKeys, parseMigrationTasks } from './plans/migration-method';
+import {
+  atomicBatchesOf,
+  losesRejectedMigrationKeys,
+  parseClusterMigrationStatus,
+} from './plans/migration-method';
 
 const POLL_INTERVAL_MS = 20;
 
 /** Slots that the servers move by themselves. Each part moves completely or not at all. */
-interface AtomicJob {
-  readonly parts: readonly SlotMoveWithKeyCounts[];
+interface AtomicMoveBatch {
+  readonly moves: readonly SlotMoveWithKeyCounts[];
   /** @throws ServerError when the server refuses */
   start(parts: readonly SlotMoveWithKeyCounts[]): Promise<void>;
   /** The state of each part that was started. */
@@ -46,11 +50,11 @@ interface AtomicJob {
  * reason
  * @throws Failure when a server does not respond or rejects writes; WritesAtRiskFailure, KeysMissingFailure
  */
-export async function moveAtomically(
+export async function moveSlotsAtomically(
   migration: MigrationContext,
   moves: readonly SlotMoveWithKeyCounts[],
 ): Promise<SlotMoveWithKeyCounts[]> {
-  await assertMigrationNodesWritable(migration.nodes, moves, 'atomic');
+  await assertMigrationNodesWritable(migration.nodePool, moves, 'atomic');
   const fallbackMoves: SlotMoveWithKeyCounts[] = [];
   const batches = moves.map((move) => atomicBatchesOf(move.slots).map((slots) => ({ ...move, slots })));
   while (batches.some((pending) => pending.length > 0) && !migration.control.signal.aborted) {
@@ -67,17 +71,19 @@ export async function moveAtomically(
 }
 
 const serverFactsOf = ({ topology }: MigrationContext, id: string | undefined): ServerFacts | undefined =>
-  topology.nodes.flatMap((n) => (n.id === id && n.answer.kind === 'data' ? [n.answer.server] : []))[0];
+  topology.nodes.flatMap((n) =>
+    n.id === id && n.pollResult.kind === 'data' ? [n.pollResult.server] : [],
+  )[0];
 
 /** @returns the moves that the servers could not perform */
 async function moveRound(
   migration: MigrationContext,
   moves: readonly SlotMoveWithKeyCounts[],
 ): Promise<SlotMoveWithKeyCounts[]> {
-  const { nodes } = migration;
+  const { nodePool: nodes } = migration;
   if (serverFactsOf(migration, moves[0]?.from)?.product === 'valkey')
     return (
-      await settleAll(createValkeyMigrationJobs(nodes, moves).map((job) => runJob(job, migration)))
+      await awaitAllThenThrow(createValkeyMigrationJobs(nodes, moves).map((job) => runJob(job, migration)))
     ).flat();
   // A Redis node takes part in only one migration task at a time.
   const failedMoves: SlotMoveWithKeyCounts[] = [];
@@ -91,18 +97,18 @@ async function moveRound(
  * @throws NoRoute, NoReply
  */
 export async function isMigratingAtomically(connection: NodeConnection): Promise<boolean> {
-  return (await listMigrationJobs(connection, 'EXPORT')).some(({ how }) => how.state === 'running');
+  return (await listMigrationJobs(connection, 'EXPORT')).some(({ status: how }) => how.state === 'running');
 }
 
-async function runJob(job: AtomicJob, migration: MigrationContext): Promise<SlotMoveWithKeyCounts[]> {
-  const { counter, control, nodes } = migration;
-  let remaining = [...job.parts];
+async function runJob(job: AtomicMoveBatch, migration: MigrationContext): Promise<SlotMoveWithKeyCounts[]> {
+  const { progressTracker: counter, control, nodePool: nodes } = migration;
+  let remaining = [...job.moves];
   while (remaining.length > 0) {
     await control.waitToContinue();
     if (control.signal.aborted) return [];
     await copyNewlyLoadedLibraries(migration, remaining, 'atomic');
     const states = await runJobAndVerifyKeys(job, remaining, migration);
-    const source = nodes.of(remaining[0]?.from ?? '');
+    const source = nodes.nodeById(remaining[0]?.from ?? '');
     const failedState = states.find((s) => s.state === 'failed');
     remaining = remaining.filter((_, i) => states[i]?.state !== 'done');
     if (failedState?.state === 'failed') {
@@ -111,30 +117,35 @@ async function runJob(job: AtomicJob, migration: MigrationContext): Promise<Slot
       );
       return remaining;
     }
-    if (remaining.length > 0 && !control.signal.aborted && !control.paused) await sleep(POLL_INTERVAL_MS);
+    if (remaining.length > 0 && !control.signal.aborted && !control.isPaused) await sleep(POLL_INTERVAL_MS);
   }
   return [];
 }
 
 /** Runs a job if its targets accept writes, and checks that the keys have arrived. */
 async function runJobAndVerifyKeys(
-  job: AtomicJob,
+  job: AtomicMoveBatch,
   parts: readonly SlotMoveWithKeyCounts[],
   migration: MigrationContext,
 ): Promise<readonly AtomicMigrationState[]> {
-  const { nodes, ledger } = migration;
-  const source = nodes.of(parts[0]?.from ?? '');
-  const expectedTransfers = await settleAll(
+  const { nodePool: nodes, movedKeyVerifier } = migration;
+  const source = nodes.nodeById(parts[0]?.from ?? '');
+  const expectedTransfers = await awaitAllThenThrow(
     parts.map(async (part) => {
-      const target = nodes.of(part.to);
+      const target = nodes.nodeById(part.to);
       const slots = slotsOf(part);
-      const countersBeforePart = await ledger.readCounters([source, target], 0);
-      return { target, slots, since: countersBeforePart, keys: await countNodeKeysInSlots(source, slots) };
+      const countersBeforePart = await movedKeyVerifier.readRemovalCounters([source, target], 0);
+      return {
+        target,
+        slots,
+        removalCountersBefore: countersBeforePart,
+        keyCounts: await countNodeKeysInSlots(source, slots),
+      };
     }),
   );
   await assertMigrationNodesWritable(nodes, parts, 'atomic');
   // Our own check counts as a rejected write if it had to wait for a replica.
-  const countersBefore = await ledger.readCounters(
+  const countersBefore = await movedKeyVerifier.readRemovalCounters(
     expectedTransfers.flatMap(({ target }) => {
       const server = serverFactsOf(migration, target.id);
       return server && losesRejectedMigrationKeys(server) ? [target] : [];
@@ -150,7 +161,7 @@ async function runJobAndVerifyKeys(
     startAndAwaitJob(job, parts, migration, findRejectingTarget),
   );
   for (const [i, part] of expectedTransfers.entries())
-    if (states[i]?.state === 'done') await ledger.confirm(part);
+    if (states[i]?.state === 'done') await movedKeyVerifier.verifyBatch(part);
   // Counting keys is not enough: if the target rejected a SET of an existing key, the count is right but the value is old.
   const rejectingTarget = states.some(({ state }) => state === 'done')
     ? await findRejectingTarget()
@@ -206,13 +217,13 @@ async function queryWithGuard<T>(guard: SlotHandoverGuard, query: () => Promise<
  * @param findRejectingTarget finds a target that has begun to reject keys
  */
 async function startAndAwaitJob(
-  job: AtomicJob,
+  job: AtomicMoveBatch,
   parts: readonly SlotMoveWithKeyCounts[],
-  { monitor, counter, control, nodes, holdRecorder }: MigrationContext,
+  { monitor, progressTracker: counter, control, nodePool: nodes, promotionBlockRecorder }: MigrationContext,
   findRejectingTarget: () => Promise<MigrationNode | undefined>,
 ): Promise<readonly AtomicMigrationState[]> {
-  const source = nodes.of(parts[0]?.from ?? '');
-  const guard = new SlotHandoverGuard(monitor, nodes, parts, holdRecorder, (remark) =>
+  const source = nodes.nodeById(parts[0]?.from ?? '');
+  const guard = new SlotHandoverGuard(monitor, nodes, parts, promotionBlockRecorder, (remark) =>
     counter.addRemark(remark),
   );
   let isCancelSent = false;
@@ -227,13 +238,13 @@ async function startAndAwaitJob(
       const doneParts = parts.filter((_, i) => states[i]?.state === 'done');
       for (const part of doneParts.filter((p) => !countedParts.has(p))) {
         countedParts.add(part);
-        counter.end(part.from, part.to, slotsOf(part), true);
+        counter.endSlots(part.from, part.to, slotsOf(part), true);
         counter.keysDone += totalKeysOf([part]);
       }
       if (states.every((s) => s.state !== 'running')) return states;
       if (
         !isCancelSent &&
-        (control.signal.aborted || control.paused || (await queryWithGuard(guard, findRejectingTarget)))
+        (control.signal.aborted || control.isPaused || (await queryWithGuard(guard, findRejectingTarget)))
       ) {
         isCancelSent = true;
         await queryWithGuard(guard, () => job.cancel(guard));
@@ -245,7 +256,7 @@ async function startAndAwaitJob(
     if (error instanceof ServerError) return parts.map(() => ({ state: 'failed', why: error.message }));
     throw sourceLostFailure(source, error);
   } finally {
-    for (const part of parts) counter.end(part.from, part.to, slotsOf(part), false);
+    for (const part of parts) counter.endSlots(part.from, part.to, slotsOf(part), false);
   }
 }
 
@@ -275,7 +286,7 @@ async function startJobAtMostOnce(
     try {
       return String(await controlConnection.run(command));
     } catch (error) {
-      if (!(error instanceof ConnectionLost) || resendCount === MAX_RESENDS) throw error;
+      if (!(error instanceof ConnectionLostError) || resendCount === MAX_RESENDS) throw error;
       const startedJob = await findStartedJob();
       if (startedJob) return startedJob.name;
       await assertLockHeld();
@@ -296,11 +307,11 @@ const TRIM_DISABLED_GRACE_MS = 15_000;
  * (redis.io/commands/cluster-migration). One task per move.
  */
 export function createRedisMigrationJobs(
-  nodes: Pick<MigrationNodePool, 'of'>,
+  nodes: Pick<MigrationNodePool, 'nodeById'>,
   moves: readonly SlotMoveWithKeyCounts[],
-): AtomicJob[] {
+): AtomicMoveBatch[] {
   return moves.map((move) => {
-    const { controlConnection } = nodes.of(move.to);
+    const { controlConnection } = nodes.nodeById(move.to);
     let taskId = '';
     let startedAt = 0;
     const readStatus = async (): Promise<AtomicMigrationState> => {
@@ -309,20 +320,22 @@ export function createRedisMigrationJobs(
         state: 'failed',
         why: 'the server no longer knows the task',
       };
-      return parseMigrationTasks(reply).find(({ name }) => name === taskId)?.how ?? unknownTaskState;
+      return (
+        parseClusterMigrationStatus(reply).find(({ name }) => name === taskId)?.status ?? unknownTaskState
+      );
     };
     const cancelOn = async (nodeId: string): Promise<void> => {
-      await nodes.of(nodeId).controlConnection.run(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', taskId]);
+      await nodes.nodeById(nodeId).controlConnection.run(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', taskId]);
     };
     return {
-      parts: [move],
+      moves: [move],
       async start() {
         const ranges = rangeArgs(move);
         const listTasks = async () =>
-          parseMigrationTasks(await controlConnection.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ALL']));
+          parseClusterMigrationStatus(await controlConnection.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ALL']));
         const earlierTaskNames = new Set((await listTasks()).map(({ name }) => name));
         taskId = await startJobAtMostOnce(
-          nodes.of(move.to),
+          nodes.nodeById(move.to),
           ['CLUSTER', 'MIGRATION', 'IMPORT', ...ranges],
           async () => (await listTasks()).find(({ name }) => !earlierTaskNames.has(name)),
         );
@@ -361,24 +374,24 @@ const TARGET_JOB_END_TIMEOUT_MS = 3000;
 export function createValkeyMigrationJobs(
   nodes: MigrationNodePool,
   moves: readonly SlotMoveWithKeyCounts[],
-): AtomicJob[] {
+): AtomicMoveBatch[] {
   return [...new Set(moves.map((m) => m.from))].map((from) => {
-    const source = nodes.of(from);
+    const source = nodes.nodeById(from);
     const listExports = () => readSlotJobs(source, 'EXPORT');
     let earlierJobNames = new Set<string>();
     let targets: { readonly node: MigrationNode; readonly slot: number }[] = [];
     let targetJobEndDeadline: number | undefined;
     return {
-      parts: mergeByTarget(moves.filter((m) => m.from === from)),
+      moves: mergeByTarget(moves.filter((m) => m.from === from)),
       async start(parts) {
         earlierJobNames = new Set((await listExports()).map((job) => job.name));
         // A part moves completely or not at all, so checking one slot is enough.
-        targets = parts.map(({ to, slots }) => ({ node: nodes.of(to), slot: slots[0]?.slot ?? 0 }));
+        targets = parts.map(({ to, slots }) => ({ node: nodes.nodeById(to), slot: slots[0]?.slot ?? 0 }));
         const rangeBlocks = parts.flatMap((part) => [
           'SLOTSRANGE',
           ...rangeArgs(part),
           'NODE',
-          nodes.of(part.to).clusterId,
+          nodes.nodeById(part.to).clusterId,
         ]);
         await startJobAtMostOnce(source, ['CLUSTER', 'MIGRATESLOTS', ...rangeBlocks], async () =>
           (await listExports()).find(({ name }) => !earlierJobNames.has(name)),
@@ -395,7 +408,7 @@ export function createValkeyMigrationJobs(
           target,
           job: jobs.find((job) => job.target === target.node.clusterId),
         }));
-        if (jobsByTarget.some(({ job }) => job?.how.state === 'running')) targetJobEndDeadline = undefined;
+        if (jobsByTarget.some(({ job }) => job?.status.state === 'running')) targetJobEndDeadline = undefined;
         else targetJobEndDeadline ??= performance.now() + TARGET_JOB_END_TIMEOUT_MS;
         const isOverdue = targetJobEndDeadline !== undefined && performance.now() > targetJobEndDeadline;
         return Promise.all(
@@ -406,7 +419,7 @@ export function createValkeyMigrationJobs(
         const cancel = async (): Promise<AtomicMigrationJob[]> => {
           // The commands go in one batch, so that no job advances in between. If all jobs have ended, the next poll
           // shows their outcome.
-          const [jobs] = await source.controlConnection.batch(
+          const [jobs] = await source.controlConnection.runAllSettled(
             [
               ['CLUSTER', 'GETSLOTMIGRATIONS'],
               ['CLUSTER', 'CANCELSLOTMIGRATIONS'],
@@ -442,7 +455,7 @@ async function resolveJobState(
 ): Promise<AtomicMigrationState> {
   // A source forgets its jobs when it restarts, but also after success: once it has given away its last slot, it loads
   // the target's data as a replica (cluster_migrateslots.c, clusterCleanSlotImportsBeforeLoad).
-  const sourceState: AtomicMigrationState = job?.how ?? {
+  const sourceState: AtomicMigrationState = job?.status ?? {
     state: 'failed',
     why: 'the server no longer knows the job',
   };
@@ -450,7 +463,7 @@ async function resolveJobState(
   try {
     const targetState = (await readSlotJobs(target, 'IMPORT', REPLY_TIMEOUT_MS)).find(
       (one) => one.name === job?.name,
-    )?.how;
+    )?.status;
     if (targetState?.state === 'running' && !isOverdue) return targetState;
     return (await ownsAnySlot(target, [slot], REPLY_TIMEOUT_MS)) ? { state: 'done' } : sourceState;
   } catch {

@@ -6,8 +6,8 @@ import { type Text, text } from '../../core/model/text';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { timeLimits } from '../../core/time-limits';
 import { listSearchIndexes } from '../compare-data/non-key-data';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { rethrowAsFailure } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 import { assertMigrationNodesWritable, probeWriteRefusal } from './accepts-writes';
 import { copyNonKeyData, planNonKeyDataCopy, preserveNonKeyData } from './copy-non-key-data';
 import { countKeysOfMoves, type SlotMoveWithKeyCounts } from './count-keys';
@@ -23,21 +23,24 @@ import { NON_KEY_DATA_LOSS_ADVICE, type NonKeyDataPlan } from './plans/plan-non-
 import { COMPACTION_RULE_LOSS_ADVICE, describeCompactionRuleLoss } from './time-series-rules';
 
 /** Checks that slots can move without a loss, and moves none. @throws LossNotAcceptedFailure, Failure, Cancelled */
-export async function checkSlotMoves(task: Task, moves: readonly SlotMove[]): Promise<void> {
-  const { monitor, topology, operation } = task;
+export async function checkSlotMoves(
+  scope: TopologyOperationScope,
+  moves: readonly SlotMove[],
+): Promise<void> {
+  const { monitor, topology, operation } = scope;
   await checkWithMigrationNodes(monitor, topology, async (nodes) => {
-    const countedMoves = await countKeysOfMoves(moves, async (id) => nodes.of(id));
+    const countedMoves = await countKeysOfMoves(moves, async (id) => nodes.nodeById(id));
     const { method } = await chooseSafeMigrationMethod(monitor, topology, countedMoves);
     const memoryGuard = new MigrationMemoryGuard({ monitor, operation }, topology, nodes);
     const { losses } = await planNonKeyDataCopy(nodes, moves, method);
-    await refuseLosses({ nodes, memoryGuard }, countedMoves, losses, operation);
+    await refuseLosses({ nodePool: nodes, memoryGuard }, countedMoves, losses, operation);
     await assertMigrationNodesWritable(nodes, countedMoves, method);
   });
 }
 
 /** Checks that no function or search index is lost with nodes that have no slots to move. @throws LossNotAcceptedFailure, Failure */
 export async function checkNonKeyDataPreserved(
-  { monitor, topology, operation }: Task<RedisServerAccess>,
+  { monitor, topology, operation }: TopologyOperationScope<RedisServerAccess>,
   removedNodes: readonly { readonly id: string }[],
 ): Promise<void> {
   await preserveNonKeyData(monitor, topology, removedNodes, operation, 'check').catch(
@@ -55,7 +58,7 @@ export async function prepareSlotMoves(
   moves: readonly SlotMoveWithKeyCounts[],
   copyPlan: NonKeyDataPlan,
 ): Promise<void> {
-  const { nodes, counter, operation } = migration;
+  const { nodePool: nodes, progressTracker: counter, operation } = migration;
   const compactionRuleLosses = await refuseLosses(migration, moves, copyPlan.losses, operation);
   for (const remark of [...compactionRuleLosses, ...(await copyNonKeyData(nodes, copyPlan, operation))])
     counter.addRemark(remark);
@@ -63,7 +66,7 @@ export async function prepareSlotMoves(
 
 /** Names all losses at once, because consent to one covers the others. @returns the loss of compaction rules */
 async function refuseLosses(
-  { nodes, memoryGuard }: Pick<MigrationContext, 'nodes' | 'memoryGuard'>,
+  { nodePool: nodes, memoryGuard }: Pick<MigrationContext, 'nodePool' | 'memoryGuard'>,
   moves: readonly SlotMoveWithKeyCounts[],
   nonKeyDataLosses: readonly Text[],
   operation: Pick<OperationContext, 'signal' | 'acceptLoss'>,
@@ -96,8 +99,8 @@ export async function chooseSafeMigrationMethod(
   const chosenMethod = { ...supportedMethod, method: requestedMethod ?? supportedMethod.method };
   if (chosenMethod.method === 'keyByKey') return chosenMethod;
   return checkWithMigrationNodes(monitor, topology, async (nodes) => {
-    for (const { id, name, answer } of topology.nodes) {
-      if (answer.kind !== 'data' || !losesRejectedMigrationKeys(answer.server)) continue;
+    for (const { id, name, pollResult } of topology.nodes) {
+      if (pollResult.kind !== 'data' || !losesRejectedMigrationKeys(pollResult.server)) continue;
       if (!moves.some(({ to }) => to === id)) continue;
       const info = await (await monitor.connectionTo(id)).run(['INFO', 'replication'], timeLimits.slowReply);
       if (!/^min_slaves_good_slaves:/m.test(String(info))) continue;
@@ -117,9 +120,9 @@ async function needsAtomicMigration(
   nodes: MigrationNodePool,
   moves: readonly SlotMoveWithKeyCounts[],
 ): Promise<boolean> {
-  const indexesOn = (id: string) => listSearchIndexes(toConnectedServer(nodes.of(id)));
+  const indexesOn = (id: string) => listSearchIndexes(toConnectedServer(nodes.nodeById(id)));
   for (const { from, to } of moves) {
-    if (await probeWriteRefusal(nodes.of(from), 'source')) return true;
+    if (await probeWriteRefusal(nodes.nodeById(from), 'source')) return true;
     const sourceIndexes = await indexesOn(from);
     const targetIndexes = await indexesOn(to);
     if (sourceIndexes.some((index) => !targetIndexes.includes(index))) return true;

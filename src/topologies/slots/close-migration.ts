@@ -9,7 +9,7 @@ import { type Text, text } from '../../core/model/text';
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import type { Work } from '../nodes/task';
+import type { OperationScope } from '../nodes/operation-scope';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { assertMigrationNodesWritable } from './accepts-writes';
 import { prepareSlotMoves } from './check-moves';
@@ -25,7 +25,7 @@ import { assertKeysOnlyInDb0, KEYS_PER_LISTING, moveKeyByKey, type SlotTransferK
 import { waitForBusMessagesFrom } from './late-gossip';
 import { listSlotKeys } from './list-keys';
 import { ignoreCancelled, type MigrationContext, runMigration } from './migrate';
-import { MigrateConnections } from './migrate-connections';
+import { MigrateCommandPool } from './migrate-connections';
 import { CircuitBreaker, KeyConflictFailure, migrateKeys } from './migrate-keys';
 import {
   type MigrationNode,
@@ -35,9 +35,9 @@ import {
   setSlotCommand,
   setSlotStates,
 } from './migration-node';
-import { DEFAULT_BLOCK_BUDGET_MS } from './move-slots';
+import { DEFAULT_MAX_MIGRATE_CALL_MS } from './move-slots';
 import { KeysMissingFailure } from './moved-key-verifier';
-import { GENTLE_MIGRATION_PACE, MigrateCallSizer, type SlotWithKeyCount } from './plans/migration-method';
+import { GENTLE_MIGRATION_PACE, MigrateKeyCountTuner, type SlotWithKeyCount } from './plans/migration-method';
 import { movesOfSlots } from './plans/moves';
 import {
   findUnfinishedSlots,
@@ -71,22 +71,22 @@ type OpenSlotCloser = (
 async function closeOpenSlots(
   what: Text,
   closeMoves: OpenSlotCloser,
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   migrations: MigrationRegistry,
   topologyId: string,
-  budgetMs = DEFAULT_BLOCK_BUDGET_MS,
+  budgetMs = DEFAULT_MAX_MIGRATE_CALL_MS,
 ): Promise<MigrationResult> {
   const topology = await waitForCurrentRoles({ monitor, operation }, topologyId);
   const closingPlans = planSlotClosings(topology);
   const slotCount = closingPlans.length;
-  operation.step(text('{0}: {1} open slots in {2}', what, slotCount, topology.name));
+  operation.reportStep(text('{0}: {1} open slots in {2}', what, slotCount, topology.name));
   const countForwardMoves = (currentPlans: readonly SlotClosingPlan[]) =>
     countKeysOfMoves(
       movesOfSlots(closingsOfKind(currentPlans, 'forward')),
       ownerLookupViaMonitor(monitor, topology),
     );
   const moves = await countForwardMoves(closingPlans);
-  const migrationSize = { method: 'keyByKey', slots: slotCount, keys: totalKeysOf(moves) } as const;
+  const migrationSize = { method: 'keyByKey', slotCount, keyCount: totalKeysOf(moves) } as const;
   return runMigration(
     { monitor, topology, operation },
     migrations,
@@ -118,7 +118,7 @@ async function closeOpenSlots(
           topologyId,
         ).catch(ignoreCancelled);
         if (!currentTopology) break;
-        migration.nodes.update(currentTopology);
+        migration.nodePool.update(currentTopology);
         const currentPlans = planSlotClosings(currentTopology);
         unresponsiveNames = unresponsiveNodeNames(currentTopology);
         hasOpenSlots = currentPlans.length > 0;
@@ -131,13 +131,13 @@ async function closeOpenSlots(
       // A Valkey replica that was disconnected when its master closed a slot keeps it open, even after a partial resync
       // (seen on 9.1). Closing the slot again reaches it once it is connected.
       if (hasOpenSlots) {
-        for (const name of namesWithOpenSlots(await monitor.query(topologyId, { retry: true })))
-          migration.counter.addRemark(
+        for (const name of namesWithOpenSlots(await monitor.queryNodesOrThrow(topologyId, { retry: true })))
+          migration.progressTracker.addRemark(
             text('{0} still reports open slots: try again once it is in sync', name),
           );
       }
       for (const name of unresponsiveNames)
-        migration.counter.addRemark(text('{0} is not responding: it may have open slots', name));
+        migration.progressTracker.addRemark(text('{0} is not responding: it may have open slots', name));
       return longestBlockedMs;
     },
   );
@@ -148,12 +148,12 @@ const STEP_DOWN_TIMEOUT_MS = 15_000;
 
 /** Queries the topology until no importing master is about to step down. @throws Failure, Cancelled */
 function waitForCurrentRoles(
-  { monitor, operation: { signal, step } }: Work<TopologyReader>,
+  { monitor, operation: { signal, reportStep: step } }: OperationScope<TopologyReader>,
   topologyId: string,
 ): Promise<TopologySnapshot> {
   let isWaiting = false;
   const check = async () => {
-    const topology = await monitor.query(topologyId, { retry: true });
+    const topology = await monitor.queryNodesOrThrow(topologyId, { retry: true });
     const [replacedMaster] = replacedImportingMasters(topology);
     if (!replacedMaster) return topology;
     if (!isWaiting) step(text('Waiting for {0} to become a replica', replacedMaster.name));
@@ -163,29 +163,33 @@ function waitForCurrentRoles(
   return waitUntil(text('waiting for a replaced master to step down'), check, {
     signal,
     timeoutMs: STEP_DOWN_TIMEOUT_MS,
-    everyMs: 100,
-    next: text('Check that the replaced master can reach the other masters, then try again.'),
+    pollIntervalMs: 100,
+    timeoutAdvice: text('Check that the replaced master can reach the other masters, then try again.'),
   });
 }
 
 /** Nodes that should respond but do not: they may have open slots. */
 const unresponsiveNodeNames = ({ nodes }: TopologySnapshot) =>
-  nodes.filter((n) => n.answer.kind === 'unreachable' || n.answer.kind === 'pending').map((n) => n.name);
+  nodes
+    .filter((n) => n.pollResult.kind === 'unreachable' || n.pollResult.kind === 'pending')
+    .map((n) => n.name);
 
 const namesWithOpenSlots = ({ nodes }: TopologySnapshot) =>
-  nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
+  nodes
+    .filter(({ pollResult }) => pollResult.kind === 'data' && pollResult.cluster?.open.length)
+    .map((n) => n.name);
 
 /** Determines how to close each open slot of a topology. */
 const planSlotClosings = (topology: TopologySnapshot): SlotClosingPlan[] =>
   findUnfinishedSlots(topology).map((slot) => planSlotClosing(topology, slot));
 
-type ClosingOfKind<Kind> = Extract<SlotClosingPlan, { kind: Kind }>;
+type SlotClosingPlanOfKind<Kind> = Extract<SlotClosingPlan, { kind: Kind }>;
 
 const closingsOfKind = <Kind extends SlotClosingPlan['kind']>(
   closings: readonly SlotClosingPlan[],
   kind: Kind,
-): ClosingOfKind<Kind>[] =>
-  closings.filter((closing): closing is ClosingOfKind<Kind> => closing.kind === kind);
+): SlotClosingPlanOfKind<Kind>[] =>
+  closings.filter((closing): closing is SlotClosingPlanOfKind<Kind> => closing.kind === kind);
 
 /** @throws Failure when a slot cannot be closed at the moment */
 function assertNoneStuck(closings: readonly SlotClosingPlan[], topology: TopologySnapshot): void {
@@ -215,8 +219,8 @@ async function finishMoves(
   migration: MigrationContext,
   moves: readonly SlotMoveWithKeyCounts[],
 ): Promise<number> {
-  await prepareSlotMoves(migration, moves, await planNonKeyDataCopy(migration.nodes, moves, 'keyByKey'));
-  await assertMigrationNodesWritable(migration.nodes, moves, 'keyByKey');
+  await prepareSlotMoves(migration, moves, await planNonKeyDataCopy(migration.nodePool, moves, 'keyByKey'));
+  await assertMigrationNodesWritable(migration.nodePool, moves, 'keyByKey');
   return moveKeyByKey(migration, moves, 'resumed');
 }
 
@@ -241,28 +245,28 @@ async function undoMoves(
     if (slots.length > 0) partlyMovedSlots.push({ ...move, slots });
   }
   if (partlyMovedSlots.length === 0) return 0;
-  for (const { to } of partlyMovedSlots) await assertKeysOnlyInDb0(migration.nodes.of(to));
+  for (const { to } of partlyMovedSlots) await assertKeysOnlyInDb0(migration.nodePool.nodeById(to));
   const returnMoves = partlyMovedSlots.map(({ from, to, slots }) => ({
     from: to,
     to: from,
     slots: toSlotRanges(slots.map(({ slot }) => slot)),
   }));
-  const countedReturns = await countKeysOfMoves(returnMoves, async (id) => migration.nodes.of(id));
+  const countedReturns = await countKeysOfMoves(returnMoves, async (id) => migration.nodePool.nodeById(id));
   // The owners still have their own functions and indexes.
   await prepareSlotMoves(migration, countedReturns, { transfers: [], losses: [] });
-  await assertMigrationNodesWritable(migration.nodes, countedReturns, 'keyByKey');
+  await assertMigrationNodesWritable(migration.nodePool, countedReturns, 'keyByKey');
   // We finish the migration only to move the slots back. That never justifies a loss.
   const losslessMigration = { ...migration, operation: { ...migration.operation, acceptLoss: false } };
   const finish = async (): Promise<number> => {
     await prepareSlotMoves(
       losslessMigration,
       partlyMovedSlots,
-      await planNonKeyDataCopy(migration.nodes, partlyMovedSlots, 'keyByKey'),
+      await planNonKeyDataCopy(migration.nodePool, partlyMovedSlots, 'keyByKey'),
     );
     return moveKeyByKey(losslessMigration, partlyMovedSlots, 'resumed');
   };
   let transferKind: SlotTransferKind = 'new';
-  const slotsDoneBefore = migration.counter.slotsDone;
+  const slotsDoneBefore = migration.progressTracker.slotsDone;
   const forwardBlockedMs = await finish().catch(async (error: unknown) => {
     // With the slot reversed, clients would see the target's value of a key that differs.
     if (
@@ -271,7 +275,7 @@ async function undoMoves(
       )
     )
       throw error;
-    migration.counter.addRemark(
+    migration.progressTracker.addRemark(
       text(
         'Keys that had already moved were moved back directly, because the migration could not be finished first: {0}',
         errorMessage(error),
@@ -282,7 +286,7 @@ async function undoMoves(
     return 0;
   });
   // Slots only count as done once they are back.
-  migration.counter.slotsDone = slotsDoneBefore;
+  migration.progressTracker.slotsDone = slotsDoneBefore;
   const reverseMoves = partlyMovedSlots.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
   return Math.max(forwardBlockedMs, await moveKeyByKey(migration, reverseMoves, transferKind));
 }
@@ -301,11 +305,11 @@ async function undoMoves(
  * @throws Failure naming the node that rejects a command or does not respond; slots that were reversed stay open
  */
 async function reverseMigration(
-  { nodes, unconfirmedKeys, control }: MigrationContext,
+  { nodePool: nodes, unconfirmedKeys, control }: MigrationContext,
   move: SlotMoveWithKeyCounts,
 ): Promise<void> {
-  const owner = nodes.of(move.from);
-  const target = nodes.of(move.to);
+  const owner = nodes.nodeById(move.from);
+  const target = nodes.nodeById(move.to);
   await waitForBusMessagesFrom(owner, target, control.signal);
   for (const { slot } of move.slots) {
     await countNodeKeysInSlots(target, [slot]);
@@ -334,7 +338,7 @@ async function sendSlotCommands(
   { name, controlConnection }: MigrationNode,
   commands: readonly string[][],
 ): Promise<void> {
-  const refusal = (await controlConnection.batch(commands, timeLimits.slowReply)).find(
+  const refusal = (await controlConnection.runAllSettled(commands, timeLimits.slowReply)).find(
     (reply) => reply instanceof ServerError,
   );
   if (refusal)
@@ -351,9 +355,9 @@ async function closeUnmovedSlots(
   migration: MigrationContext,
   move: SlotMoveWithKeyCounts,
 ): Promise<SlotWithKeyCount[]> {
-  const { nodes, counter } = migration;
-  const owner = nodes.of(move.from);
-  const target = nodes.of(move.to);
+  const { nodePool: nodes, progressTracker: counter } = migration;
+  const owner = nodes.nodeById(move.from);
+  const target = nodes.nodeById(move.to);
   const slots = move.slots.map(({ slot }) => slot);
   // A promoted Redis replica does not know that it was importing, and since 8.4 does not count such keys until it does.
   if (!target.replicatesSetSlot && !(await ownsAnySlot(target, slots)))
@@ -377,21 +381,24 @@ async function closeUnmovedSlots(
  * The target may send keys while it is importing, and the owner accepts them because it serves the slot again.
  */
 async function returnLateKeys(
-  { nodes, login, unconfirmedKeys }: MigrationContext,
+  { nodePool: nodes, login, unconfirmedKeys }: MigrationContext,
   move: SlotMoveWithKeyCounts,
   slot: number,
 ): Promise<void> {
-  const owner = nodes.of(move.from);
-  const target = nodes.of(move.to);
-  const callSizer = new MigrateCallSizer(DEFAULT_BLOCK_BUDGET_MS, GENTLE_MIGRATION_PACE.budgetShare);
-  const connections = new MigrateConnections(target, callSizer, GENTLE_MIGRATION_PACE);
+  const owner = nodes.nodeById(move.from);
+  const target = nodes.nodeById(move.to);
+  const callSizer = new MigrateKeyCountTuner(
+    DEFAULT_MAX_MIGRATE_CALL_MS,
+    GENTLE_MIGRATION_PACE.shareOfMaxCallTime,
+  );
+  const connections = new MigrateCommandPool(target, callSizer, GENTLE_MIGRATION_PACE);
   const breaker = new CircuitBreaker();
   const reverseTransfer = {
     source: target,
     target: owner,
     slot,
     connections,
-    breaker,
+    circuitBreaker: breaker,
     unconfirmedKeys,
     login,
   };
@@ -411,26 +418,26 @@ async function returnLateKeys(
  * @throws Failure naming the node that refuses
  */
 async function clearOpenSlots(
-  slots: readonly ClosingOfKind<'settle'>[],
+  slots: readonly SlotClosingPlanOfKind<'settle'>[],
   closedSlots: Set<number>,
   migration: MigrationContext,
 ): Promise<void> {
-  const { nodes, counter } = migration;
+  const { nodePool: nodes, progressTracker: counter } = migration;
   // Whoever moved these slots may have left the functions behind. A source drops them when it hears of losing its last slot.
-  const moves = slots.flatMap(({ owner, ends }) =>
+  const moves = slots.flatMap(({ owner, openEnds: ends }) =>
     ends.flatMap(({ node, kind }) =>
       kind === 'migrating' && node !== owner ? { from: node, to: owner } : [],
     ),
   );
   await copyNewlyLoadedLibraries(migration, moves, 'keyByKey');
-  for (const { slot, owner, ends } of slots) {
+  for (const { slot, owner, openEnds: ends } of slots) {
     for (const { node, kind } of ends) {
       // A node that migrated the slot may not know the new owner yet. NODE tells it, and closes the slot as well.
       const mayNotKnowOwner = kind === 'migrating' && node !== owner;
       const state: SlotState = mayNotKnowOwner
-        ? { state: 'node', peerId: nodes.of(owner).clusterId }
+        ? { state: 'node', peerId: nodes.nodeById(owner).clusterId }
         : { state: 'stable' };
-      await setSlotStates(nodes.of(node), [slot], state);
+      await setSlotStates(nodes.nodeById(node), [slot], state);
     }
     if (!closedSlots.has(slot)) counter.slotsDone++;
     closedSlots.add(slot);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isPeerFailing } from '../../core/model/answers/peer-reports';
 import { Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { isPeerFailing } from '../../core/model/poll-results/peer-reports';
 import { text } from '../../core/model/text';
 import { type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
@@ -123,7 +123,7 @@ async function sendCommand(
   command: string[],
 ): Promise<RedisReply | ServerError | undefined> {
   const [reply] = await controlConnection
-    .batch([command], timeLimits.stalledReply)
+    .runAllSettled([command], timeLimits.stalledReply)
     .catch(rethrowAsFailure(text('{0} is not responding', name)));
   return reply;
 }

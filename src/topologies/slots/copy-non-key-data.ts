@@ -17,7 +17,7 @@ import { ServerError } from '../../core/redis/reply';
 import type { NonKeyData } from '../compare-data/libraries-and-indexes';
 import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/non-key-data';
 import { tryInDatabase } from '../nodes/keyspace';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import type { MigrationContext } from './migrate';
 import { MigrationNodePool, toConnectedServer } from './migration-node';
 import type { SourceAndTarget } from './plans/migration-method';
@@ -29,15 +29,15 @@ import {
   planNonKeyDataTransfers,
 } from './plans/plan-non-key-data';
 
-type NodeLookup = Pick<MigrationNodePool, 'of'>;
+type NodeLookup = Pick<MigrationNodePool, 'nodeById'>;
 
-type CopyOperation = Pick<OperationContext, 'signal' | 'step' | 'assertLockHeld' | 'acceptLoss'>;
+type CopyOperation = Pick<OperationContext, 'signal' | 'reportStep' | 'assertLockHeld' | 'acceptLoss'>;
 
 /** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). */
 const INDEX_SPREAD_TIMEOUT_MS = 60_000;
 
 const readNonKeyDataOfNode = (nodes: NodeLookup, id: string): Promise<NonKeyData> =>
-  readNonKeyData(id, toConnectedServer(nodes.of(id)));
+  readNonKeyData(id, toConnectedServer(nodes.nodeById(id)));
 
 /**
  * Changes nothing.
@@ -59,7 +59,7 @@ export async function planNonKeyDataCopy(
     from: await readOnce(from),
     to: await readOnce(to),
   }));
-  return planNonKeyDataTransfers(await settleAll(pairs), method);
+  return planNonKeyDataTransfers(await awaitAllThenThrow(pairs), method);
 }
 
 /**
@@ -81,7 +81,7 @@ export async function copyNonKeyData(
     if (libraries.length === 0) continue;
     await operation.assertLockHeld?.();
     const replies = await tryInDatabase(
-      toConnectedServer(nodes.of(to.id)),
+      toConnectedServer(nodes.nodeById(to.id)),
       0,
       functionLoadCommands(libraries),
     );
@@ -99,7 +99,7 @@ export async function copyNonKeyData(
  * @throws LossNotAcceptedFailure, Failure, Cancelled, and connection errors
  */
 export async function copyNewlyLoadedLibraries(
-  { nodes, counter, operation }: MigrationContext,
+  { nodePool: nodes, progressTracker: counter, operation }: MigrationContext,
   moves: readonly SourceAndTarget[],
   method: MigrationMethod,
 ): Promise<void> {
@@ -116,21 +116,21 @@ export const functionsNotCopiedFailure = (to: string, from: string, { message }:
 /** @throws Failure if the servers do not send the indexes; Cancelled, and connection errors */
 export async function waitForSearchIndexes(
   nodes: NodeLookup,
-  { from, to, indexes }: NonKeyDataTransfer,
-  { signal, step }: Pick<CopyOperation, 'signal' | 'step'>,
+  { from, to, searchIndexes: indexes }: NonKeyDataTransfer,
+  { signal, reportStep: step }: Pick<CopyOperation, 'signal' | 'reportStep'>,
 ): Promise<void> {
   if (indexes.length === 0) return;
   const check = async (): Promise<true | ConditionNotMet> => {
-    const existingIndexes = await listSearchIndexes(toConnectedServer(nodes.of(to.id)));
+    const existingIndexes = await listSearchIndexes(toConnectedServer(nodes.nodeById(to.id)));
     const missingIndexes = indexes.filter((index) => !existingIndexes.includes(index));
     return missingIndexes.length === 0 || new ConditionNotMet(`it lacks ${missingIndexes.join(', ')}`);
   };
   const options = {
     signal,
-    step,
+    reportStep: step,
     timeoutMs: INDEX_SPREAD_TIMEOUT_MS,
-    everyMs: 200,
-    next: NON_KEY_DATA_LOSS_ADVICE,
+    pollIntervalMs: 200,
+    timeoutAdvice: NON_KEY_DATA_LOSS_ADVICE,
   };
   await waitUntil(
     text('Waiting for {0} to get the search indexes of {1}', to.name, from.name),
@@ -161,7 +161,7 @@ export async function preserveNonKeyData(
   if (topology.shape !== 'cluster' || removedMasters.length === 0) return [];
   using nodes = new MigrationNodePool(monitor, topology);
   const readAll = (subset: typeof masters) =>
-    settleAll(subset.map(({ id }) => readNonKeyDataOfNode(nodes, id)));
+    awaitAllThenThrow(subset.map(({ id }) => readNonKeyDataOfNode(nodes, id)));
   const plan = planNonKeyDataPreservation(await readAll(removedMasters), await readAll(mastersWithSlots));
   return await copyNonKeyData(nodes, mode === 'copy' ? plan : { ...plan, transfers: [] }, operation);
 }

@@ -48,10 +48,10 @@ export function countKeysOfMoves(
     moves.map(async ({ from, to, slots }) => {
       const slotNumbers = [...eachSlot(slots)];
       const counts = await countNodeKeysInSlots(await getOwner(from), slotNumbers);
-      return { from, to, slots: slotNumbers.map((slot, i) => ({ slot, keys: counts[i] ?? 0 })) };
+      return { from, to, slots: slotNumbers.map((slot, i) => ({ slot, keyCount: counts[i] ?? 0 })) };
     }),
   );
 }
 
 export const totalKeysOf = (moves: readonly SlotMoveWithKeyCounts[]): number =>
-  moves.reduce((sum, { slots }) => sum + slots.reduce((n, { keys }) => n + keys, 0), 0);
+  moves.reduce((sum, { slots }) => sum + slots.reduce((n, { keyCount: keys }) => n + keys, 0), 0);

@@ -36,8 +36,8 @@ export async function estimateMigration(
   const countedMoves = await countKeysOfMoves(moves, ownerLookupViaMonitor(monitor, topology));
   const sizes = await Promise.all(
     countedMoves.map(async (move) => {
-      const { name = move.from, answer } = nodeOf(move.from) ?? {};
-      const totalKeys = answer?.kind === 'data' ? answer.server.keys : 0;
+      const { name = move.from, pollResult } = nodeOf(move.from) ?? {};
+      const totalKeys = pollResult?.kind === 'data' ? pollResult.server.keyCount : 0;
       return estimateMoveBytes(await monitor.connectionTo(move.from), move, totalKeys).catch(
         (error: unknown) => {
           throw new Failure(text('{0} is not responding', name), causeOptionsOf(error));
@@ -68,7 +68,7 @@ export async function querySlotStats(monitor: RedisServerAccess, topologyId: str
     metrics[metric] ??= new Array<number>(SLOT_COUNT).fill(UNKNOWN_SLOT_VALUE);
     metrics[metric][slot] = value;
   };
-  const queryMaster = async ({ id, name }: NodeSnapshot): Promise<SlotStats['silent']> => {
+  const queryMaster = async ({ id, name }: NodeSnapshot): Promise<SlotStats['mastersWithoutStats']> => {
     try {
       readSlotStats(
         await (await monitor.connectionTo(id)).run(SLOT_STATS_COMMAND, timeLimits.reply),
@@ -80,5 +80,5 @@ export async function querySlotStats(monitor: RedisServerAccess, topologyId: str
     }
   };
   const failures = await Promise.all(masters.map(queryMaster));
-  return { at, metrics, silent: failures.flat() };
+  return { at, metrics, mastersWithoutStats: failures.flat() };
 }

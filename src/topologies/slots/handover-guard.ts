@@ -7,14 +7,14 @@ import { type AtomicMigrationJob, parseAtomicMigrationJobs } from '../../core/mo
 import { type Text, text } from '../../core/model/text';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
-import { NoRoute } from '../../core/redis/dial';
-import { NoReply, ServerError } from '../../core/redis/reply';
-import type { HoldRecorder } from '../holds/holds';
+import { NoRouteError } from '../../core/redis/dial';
+import { NoReplyError, ServerError } from '../../core/redis/reply';
 import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
+import type { PromotionBlockRecorder } from '../promotion-blocks/promotion-blocks';
 import { NO_TEMPORARY_CHANGES, recordTemporaryChanges } from '../temporary-changes/note-changes';
 import type { SlotMoveWithKeyCounts } from './count-keys';
 import { type MigrationNode, type MigrationNodePool, ownsAnySlot } from './migration-node';
-import { parseMigrationTasks } from './plans/migration-method';
+import { parseClusterMigrationStatus } from './plans/migration-method';
 
 const REPLY_TIMEOUT_MS = 5000;
 
@@ -55,14 +55,14 @@ export async function listMigrationJobs(
   side: 'EXPORT' | 'IMPORT',
 ): Promise<AtomicMigrationJob[]> {
   // A server knows one of these at most, and its error counts as an empty list.
-  const [tasks, jobs] = await connection.batch(
+  const [tasks, jobs] = await connection.runAllSettled(
     [
       ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'],
       ['CLUSTER', 'GETSLOTMIGRATIONS'],
     ],
     REPLY_TIMEOUT_MS,
   );
-  return [...parseMigrationTasks(tasks), ...parseAtomicMigrationJobs(jobs, side)];
+  return [...parseClusterMigrationStatus(tasks), ...parseAtomicMigrationJobs(jobs, side)];
 }
 
 /**
@@ -83,10 +83,10 @@ export class SlotHandoverGuard {
     private readonly monitor: ServerAndContainerAccess,
     private readonly nodes: MigrationNodePool,
     private readonly moves: readonly SlotMoveWithKeyCounts[],
-    private readonly holdRecorder: HoldRecorder,
+    private readonly promotionBlockRecorder: PromotionBlockRecorder,
     private readonly onRemark: (remark: Text) => void,
   ) {
-    this.#source = nodes.of(moves[0]?.from ?? '');
+    this.#source = nodes.nodeById(moves[0]?.from ?? '');
   }
 
   /** Call it before the migration starts. @throws NoRoute, NoReply */
@@ -113,13 +113,13 @@ export class SlotHandoverGuard {
   async interruptWithWritesPaused(
     interruptJobs: () => Promise<readonly AtomicMigrationJob[]>,
   ): Promise<void> {
-    const heldReplicas: HeldReplica[] = [];
+    const blockedReplicas: PromotionBlockedReplica[] = [];
     try {
       await withHandoverPaused(this.monitor, this.#source, async (isPauseUnbroken) => {
         const handingOverJobs = (await interruptJobs()).filter(({ isHandingOver }) => isHandingOver);
         if (handingOverJobs.length === 0) return;
         this.pauseCount++;
-        await this.#awaitOutcome(handingOverJobs, heldReplicas);
+        await this.#awaitOutcome(handingOverJobs, blockedReplicas);
         if (!isPauseUnbroken())
           throw new WritesAtRiskFailure(this.#source.name, 'the pause could not be renewed in time');
         // Redis itself reports if its pause has ended.
@@ -127,7 +127,7 @@ export class SlotHandoverGuard {
         for (const { name } of handingOverJobs) this.#ignoredJobNames.add(name);
       });
     } finally {
-      for (const replica of heldReplicas) await this.#releaseReplica(replica);
+      for (const replica of blockedReplicas) await this.#releaseReplica(replica);
     }
   }
 
@@ -136,20 +136,23 @@ export class SlotHandoverGuard {
     // A source that does not respond accepts no writes either.
     const allJobs = (await ignoreNoReply(listMigrationJobs(this.#source.controlConnection, 'EXPORT'))) ?? [];
     const jobs = allJobs.filter(({ name }) => !this.#ignoredJobNames.has(name));
-    for (const { how } of jobs)
+    for (const { status: how } of jobs)
       if (how.state === 'failed' && UNPAUSED_TOO_SOON_PATTERN.test(how.why))
         throw new WritesAtRiskFailure(this.#source.name, how.why);
     return jobs;
   }
 
-  async #awaitOutcome(jobs: readonly AtomicMigrationJob[], heldReplicas: HeldReplica[]): Promise<void> {
+  async #awaitOutcome(
+    jobs: readonly AtomicMigrationJob[],
+    blockedReplicas: PromotionBlockedReplica[],
+  ): Promise<void> {
     const deadline = performance.now() + TAKEOVER_TIMEOUT_MS;
     const handovers = this.moves.flatMap((part) => {
-      const target = this.nodes.of(part.to);
+      const target = this.nodes.nodeById(part.to);
       const job = jobs.find((one) => one.target === target.clusterId);
       return job ? [{ target, job, slot: part.slots[0]?.slot ?? 0 }] : [];
     });
-    for (const { target } of handovers) await this.#holdBackReplicas(target, heldReplicas);
+    for (const { target } of handovers) await this.#blockReplicaPromotions(target, blockedReplicas);
     for (const { target, job, slot } of handovers) {
       while (!(await ignoreNoReply(this.#isOwnerDecided(target, job, slot)))) {
         this.onRemark(
@@ -176,14 +179,17 @@ export class SlotHandoverGuard {
     );
     if (await ownsAnySlot(target, [slot], REPLY_TIMEOUT_MS))
       return !(await ownsAnySlot(this.#source, [slot], REPLY_TIMEOUT_MS));
-    return targetJob?.how.state !== 'running';
+    return targetJob?.status.state !== 'running';
   }
 
   /**
    * A replica that replaces a frozen target discards the import. The target can still take over when it wakes up, and
    * the source then deletes the only copy of the keys.
    */
-  async #holdBackReplicas(target: MigrationNode, heldReplicas: HeldReplica[]): Promise<void> {
+  async #blockReplicaPromotions(
+    target: MigrationNode,
+    blockedReplicas: PromotionBlockedReplica[],
+  ): Promise<void> {
     for (const node of this.nodes.replicasOf(target.id)) {
       try {
         const setting = flatReplyToMap(
@@ -191,9 +197,9 @@ export class SlotHandoverGuard {
         );
         const previousValue = setting?.get(NO_FAILOVER_SETTING);
         if (previousValue === undefined || previousValue === 'yes') continue;
-        heldReplicas.push({ node, target, previousValue });
+        blockedReplicas.push({ node, target, previousValue });
         await node.controlConnection.run(['CONFIG', 'SET', NO_FAILOVER_SETTING, 'yes'], STALL_TIMEOUT_MS * 2);
-        await this.holdRecorder.add(node.id, previousValue);
+        await this.promotionBlockRecorder.add(node.id, previousValue);
       } catch (error) {
         this.onRemark(
           text('{0} could not be kept from replacing {1}: {2}', node.name, target.name, errorMessage(error)),
@@ -203,14 +209,15 @@ export class SlotHandoverGuard {
   }
 
   /** A master that responds again stays marked as failed for a while, and its replica would still replace it. */
-  async #releaseReplica({ node, target, previousValue }: HeldReplica): Promise<void> {
+  async #releaseReplica({ node, target, previousValue }: PromotionBlockedReplica): Promise<void> {
     const isMarkedFailed = async (): Promise<boolean> =>
       parseClusterNodes(
         String(await node.controlConnection.run(['CLUSTER', 'NODES'], REPLY_TIMEOUT_MS)),
       ).peers.some(
         ({ id, flags, linkConnected }) => id === target.clusterId && flags.includes('fail') && linkConnected,
       );
-    const responds = () => ignoreNoReply(target.controlConnection.batch([['PING']], STALL_TIMEOUT_MS));
+    const responds = () =>
+      ignoreNoReply(target.controlConnection.runAllSettled([['PING']], STALL_TIMEOUT_MS));
     const deadline = performance.now() + TAKEOVER_TIMEOUT_MS;
     try {
       try {
@@ -221,7 +228,7 @@ export class SlotHandoverGuard {
           ['CONFIG', 'SET', NO_FAILOVER_SETTING, previousValue],
           REPLY_TIMEOUT_MS,
         );
-        await this.holdRecorder.remove(node.id);
+        await this.promotionBlockRecorder.remove(node.id);
       }
     } catch (error) {
       const command = `CONFIG SET ${NO_FAILOVER_SETTING} ${previousValue}`;
@@ -281,7 +288,7 @@ async function withHandoverPaused(
   }
 }
 
-interface HeldReplica {
+interface PromotionBlockedReplica {
   readonly node: MigrationNode;
   readonly target: MigrationNode;
   /** Its previous value, which on Valkey 9.2 can also be `if-empty`. */
@@ -289,7 +296,7 @@ interface HeldReplica {
 }
 
 const ignoreNoReply = <T>(reply: Promise<T>): Promise<T | undefined> =>
-  reply.catch(ignoreErrors(isInstanceOf(NoReply, NoRoute)));
+  reply.catch(ignoreErrors(isInstanceOf(NoReplyError, NoRouteError)));
 
 /** If this process dies, clients wait for this long at most. */
 const PAUSE_DURATION_MS = 8000;

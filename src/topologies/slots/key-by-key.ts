@@ -12,14 +12,14 @@ import {
   lostEvictionProtectionRemark,
   type SendBatch,
 } from '../backup/restore/eviction-protection';
-import { forEachLimit, settleAll } from '../nodes/wait';
+import { awaitAllThenThrow, forEachLimit } from '../nodes/wait';
 import { SlotTakeover } from './close-slots';
 import { copyNewlyLoadedLibraries } from './copy-non-key-data';
 import { countNodeKeysInSlots, type SlotMoveWithKeyCounts } from './count-keys';
 import { waitForBusMessagesFrom } from './late-gossip';
 import { listSlotKeys } from './list-keys';
 import type { MigrationContext } from './migrate';
-import { MigrateConnections } from './migrate-connections';
+import { MigrateCommandPool } from './migrate-connections';
 import {
   CircuitBreaker,
   formatKeyForMessage,
@@ -31,7 +31,7 @@ import {
 import { type MigrationNode, ownsAnySlot, replicatesSetSlot, setSlotStates } from './migration-node';
 import {
   chooseMigrationPace,
-  MigrateCallSizer,
+  MigrateKeyCountTuner,
   type SlotWithKeyCount,
   slotBatchesOf,
   splitOffTrialSlot,
@@ -61,10 +61,10 @@ export async function moveKeyByKey(
   moves: readonly SlotMoveWithKeyCounts[],
   kind: SlotTransferKind,
 ): Promise<number> {
-  const { topology, nodes, control, memoryGuard, operation, blockBudgetMs } = migration;
+  const { topology, nodePool: nodes, control, memoryGuard, operation, blockBudgetMs } = migration;
   const resolvedMoves = moves.map(({ from, to, slots }) => ({
-    source: nodes.of(from),
-    target: nodes.of(to),
+    source: nodes.nodeById(from),
+    target: nodes.nodeById(to),
     slots,
   }));
   const sources = [...new Set(resolvedMoves.map(({ source }) => source))];
@@ -74,22 +74,22 @@ export async function moveKeyByKey(
       const mayEvict = operation.acceptLoss === true || memoryGuard.isFullCacheTarget(target.id);
       const targetLimits = kind === 'returned' ? undefined : await readTargetLimits(source, target, mayEvict);
       const takeover = new SlotTakeover(source, target);
-      return { source, target, slots, kind, limit: targetLimits, takeover, breaker: new CircuitBreaker() };
+      return { source, target, slots, kind, targetLimits, takeover, circuitBreaker: new CircuitBreaker() };
     }),
   );
-  await settleAll(
+  await awaitAllThenThrow(
     transfers.map(({ source, target }) => waitForBusMessagesFrom(source, target, control.signal)),
   );
   let hasFailed = false;
-  const blockedTimesMs = await settleAll(
+  const blockedTimesMs = await awaitAllThenThrow(
     sources.map(async (source) => {
       const sourceTransfers = transfers.filter((transfer) => transfer.source === source);
       const involvedIds = new Set(
         sourceTransfers.flatMap((transfer) => [transfer.source.id, transfer.target.id]),
       );
       const pace = chooseMigrationPace(topology.nodes.filter((n) => involvedIds.has(n.id)));
-      const callSizer = new MigrateCallSizer(blockBudgetMs, pace.budgetShare);
-      const connections = new MigrateConnections(source, callSizer, pace);
+      const callSizer = new MigrateKeyCountTuner(blockBudgetMs, pace.shareOfMaxCallTime);
+      const connections = new MigrateCommandPool(source, callSizer, pace);
       const protects = await hasEvictionProtectedKeys(source.controlConnection);
       const hasExpiringKeys = /\bexpires=[1-9]/.test(
         String(await source.controlConnection.run(['INFO', 'keyspace'])),
@@ -97,12 +97,12 @@ export async function moveKeyByKey(
       const sharedContext = {
         ...migration,
         connections,
-        size: callSizer,
+        callSizer,
         hasEvictionProtectedKeys: protects,
         hasExpiringKeys,
       };
       const plans = sourceTransfers.map((transfer) => {
-        const { trial, rest } = splitOffTrialSlot(transfer.slots);
+        const { trialBatch: trial, remainingSlots: rest } = splitOffTrialSlot(transfer.slots);
         const toBatches = (slots: readonly SlotWithKeyCount[]) =>
           slotBatchesOf(slots).map((batch) => ({ transfer, batch }));
         return { trials: toBatches(trial), batches: toBatches(rest) };
@@ -186,9 +186,9 @@ export const KEYS_PER_LISTING = 1000;
 const MAX_LISTINGS = 10_000;
 
 /** The context for moving one batch of a transfer's slots. */
-interface BatchContext extends MigrationContext, SlotTransfer {
-  readonly connections: MigrateConnections;
-  readonly size: MigrateCallSizer;
+interface SlotBatchContext extends MigrationContext, SlotTransfer {
+  readonly connections: MigrateCommandPool;
+  readonly callSizer: MigrateKeyCountTuner;
   /** See {@link mustEndByGossip}. */
   readonly endsByGossip: boolean;
   /** Whether the source has keys that are protected from eviction. */
@@ -198,10 +198,10 @@ interface BatchContext extends MigrationContext, SlotTransfer {
 }
 
 /** Slots to move from one master to another. */
-interface SlotTransfer extends Pick<KeyTransfer, 'source' | 'target' | 'breaker'> {
+interface SlotTransfer extends Pick<KeyTransfer, 'source' | 'target' | 'circuitBreaker'> {
   readonly slots: readonly SlotWithKeyCount[];
   readonly kind: SlotTransferKind;
-  readonly limit: MigrationTargetLimits | undefined;
+  readonly targetLimits: MigrationTargetLimits | undefined;
   readonly takeover: SlotTakeover;
 }
 
@@ -213,10 +213,10 @@ interface SlotTransfer extends Pick<KeyTransfer, 'source' | 'target' | 'breaker'
  * target informs the other masters by itself.
  * @throws Failure; the slots may then be open, which the counter records
  */
-async function moveBatch(context: BatchContext, batch: readonly SlotWithKeyCount[]): Promise<void> {
-  const { source, target, kind, takeover, counter, ledger } = context;
+async function moveBatch(context: SlotBatchContext, batch: readonly SlotWithKeyCount[]): Promise<void> {
+  const { source, target, kind, takeover, progressTracker: counter, movedKeyVerifier } = context;
   const slots = batch.map(({ slot }) => slot);
-  const countersBefore = await ledger.readCounters([source, target]);
+  const countersBefore = await movedKeyVerifier.readRemovalCounters([source, target]);
   const listings = await listMovableKeys(context, batch);
   const onReplicaWait = ({ name }: MigrationNode) =>
     counter.addRemark(text('The migration had to wait for a replica of {0}', name));
@@ -239,14 +239,14 @@ async function moveBatch(context: BatchContext, batch: readonly SlotWithKeyCount
   await takeover.run(slots, onReplicaWait);
   const sourceHasReleased = async (): Promise<boolean> => !(await ownsAnySlot(source, slots));
   if (context.endsByGossip)
-    await poll(sourceHasReleased, Boolean, { timeoutMs: GOSSIP_TIMEOUT_MS, everyMs: 10 });
+    await poll(sourceHasReleased, Boolean, { timeoutMs: GOSSIP_TIMEOUT_MS, intervalMs: 10 });
   await setSlotStates(source, slots, { state: 'node', peerId: target.clusterId }, onReplicaWait);
-  counter.end(source.id, target.id, slots, true);
-  await ledger.confirm({
+  counter.endSlots(source.id, target.id, slots, true);
+  await movedKeyVerifier.verifyBatch({
     target,
     slots,
-    keys: expectedKeyCounts,
-    since: countersBefore,
+    keyCounts: expectedKeyCounts,
+    removalCountersBefore: countersBefore,
     countsBeforeTakeover,
   });
 }
@@ -266,12 +266,12 @@ async function countExpectedKeys(
 
 /** Lists the first keys of slots, before anything is changed. @throws Failure when the target would reject some */
 async function listMovableKeys(
-  context: BatchContext,
+  context: SlotBatchContext,
   slots: readonly SlotWithKeyCount[],
 ): Promise<SlotKeyListing[]> {
-  const { source, limit, size, hasExpiringKeys } = context;
+  const { source, targetLimits: limit, callSizer: size, hasExpiringKeys } = context;
   const slotNumbers = slots.map(({ slot }) => slot);
-  const bigBytes = Math.min(size.bigKeyBytes, limit?.valueBytes ?? size.bigKeyBytes);
+  const bigBytes = Math.min(size.bigKeyBytes, limit?.maxValueBytes ?? size.bigKeyBytes);
   const lists = await listSlotKeys(source, slotNumbers, KEYS_PER_LISTING, bigBytes, hasExpiringKeys);
   if (limit) await assertKeysMovable(context, limit, slots, lists);
   return lists;
@@ -279,7 +279,7 @@ async function listMovableKeys(
 
 /** @param firstListings the first keys of each slot; keys added since are moved in the next round */
 async function drainSlots(
-  context: BatchContext & Pick<KeyTransfer, 'onKeyReplaced'>,
+  context: SlotBatchContext & Pick<KeyTransfer, 'onKeyReplaced'>,
   slots: readonly SlotWithKeyCount[],
   firstListings: readonly SlotKeyListing[],
 ): Promise<void> {
@@ -287,12 +287,12 @@ async function drainSlots(
   let remaining = slots;
   let lists = firstListings;
   for (let round = 0; ; round++) {
-    await settleAll(remaining.map(({ slot }, i) => moveListedKeys({ ...context, slot }, lists[i])));
+    await awaitAllThenThrow(remaining.map(({ slot }, i) => moveListedKeys({ ...context, slot }, lists[i])));
     const counts = await countNodeKeysInSlots(
       source,
       remaining.map(({ slot }) => slot),
     );
-    remaining = remaining.flatMap(({ slot }, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
+    remaining = remaining.flatMap(({ slot }, i) => (counts[i] ? [{ slot, keyCount: counts[i] }] : []));
     const [nextSlot] = remaining;
     if (!nextSlot) return;
     if (round === MAX_LISTINGS)
@@ -304,11 +304,11 @@ async function drainSlots(
 }
 
 async function moveListedKeys(
-  transfer: BatchContext & KeyTransfer,
+  transfer: SlotBatchContext & KeyTransfer,
   listing: SlotKeyListing | undefined,
 ): Promise<void> {
   if (!listing) return;
-  const { source, target, size, counter, hasEvictionProtectedKeys } = transfer;
+  const { source, target, callSizer: size, progressTracker: counter, hasEvictionProtectedKeys } = transfer;
   const senders = { source: createBatchSender(source), target: createAskingBatchSender(target) };
   const onProtectionLost = (why: string): void =>
     counter.addRemark(lostEvictionProtectionRemark(target.name, why));
@@ -337,13 +337,13 @@ async function moveListedKeys(
     );
     pendingMoves.push(move([key], true));
   }
-  await settleAll(pendingMoves);
+  await awaitAllThenThrow(pendingMoves);
 }
 
 export const createBatchSender =
   ({ controlConnection }: MigrationNode): SendBatch =>
   (commands) =>
-    controlConnection.batchBytes(commands, timeLimits.slowReply);
+    controlConnection.runAllSettledAsBytes(commands, timeLimits.slowReply);
 
 /** For keys of slots that a node is still importing. */
 export const createAskingBatchSender =
@@ -359,8 +359,11 @@ export const createAskingBatchSender =
  * owner.
  * @throws Failure naming the key and both nodes
  */
-async function assertNoConflictingStrayKeys(context: BatchContext, slots: readonly number[]): Promise<void> {
-  const { source, target, counter } = context;
+async function assertNoConflictingStrayKeys(
+  context: SlotBatchContext,
+  slots: readonly number[],
+): Promise<void> {
+  const { source, target, progressTracker: counter } = context;
   const counts = await countNodeKeysInSlots(target, slots);
   for (const [i, slot] of slots.entries()) {
     if (counts[i] === 0) continue;
@@ -368,20 +371,20 @@ async function assertNoConflictingStrayKeys(context: BatchContext, slots: readon
       await compareStrayKeys(context, slot);
     } catch (error) {
       await setSlotStates(target, slots, { state: 'stable' });
-      counter.end(source.id, target.id, slots, false);
+      counter.endSlots(source.id, target.id, slots, false);
       throw error;
     }
   }
 }
 
 async function compareStrayKeys(
-  { source, target, size, counter }: BatchContext,
+  { source, target, callSizer: size, progressTracker: counter }: SlotBatchContext,
   slot: number,
 ): Promise<void> {
   for (const key of (await listSlotKeys(target, [slot], KEYS_PER_LISTING, size.bigKeyBytes)).flatMap(
     allKeysIn,
   )) {
-    const [existsOnSource] = await source.controlConnection.batchBytes([['EXISTS', key]]);
+    const [existsOnSource] = await source.controlConnection.runAllSettledAsBytes([['EXISTS', key]]);
     if (existsOnSource === 0) {
       counter.addRemark(
         text(

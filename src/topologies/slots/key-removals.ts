@@ -4,13 +4,13 @@
 export interface KeyRemovalCounters {
   readonly runId: string;
   /** Expired and evicted keys, and calls of commands that can remove one key. */
-  readonly keys: number;
+  readonly singleKeyRemovals: number;
   /** Calls of DEL and UNLINK. Each removes any number of keys, but in a cluster, all are in one slot. */
   readonly deleteCalls: number;
   /** Calls of commands that can remove any number of keys from any slot. */
-  readonly flushes: number;
+  readonly flushCalls: number;
   /** Changes to keys since the last save, except for keys that MIGRATE has brought. Each key that DEL removes is one. */
-  readonly changes: number;
+  readonly changesSinceSave: number;
   /** Differs between two readings if a save may have reset `changes`. */
   readonly saveFingerprint: string;
   /** Writes that the server rejected because of min-replicas-to-write. */
@@ -49,10 +49,10 @@ export function parseKeyRemovalCounters(info: ReadonlyMap<string, string>): KeyR
   const saveFingerprint = SAVE_FIELDS.map((field) => info.get(field)).join(' ');
   return {
     runId: info.get('run_id') ?? '',
-    keys: singleKeyRemovals,
+    singleKeyRemovals,
     deleteCalls,
-    flushes: flushCalls,
-    changes,
+    flushCalls,
+    changesSinceSave: changes,
     saveFingerprint,
     rejectedWrites: rejectedWriteCount,
   };
@@ -66,14 +66,16 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) =>
 /** The most keys that DEL and UNLINK can have removed. */
 function maxDeletedKeys([before, after]: CounterInterval): number {
   if (after.deleteCalls === before.deleteCalls) return 0;
-  const changes = after.changes - before.changes;
+  const changes = after.changesSinceSave - before.changesSinceSave;
   return after.saveFingerprint === before.saveFingerprint && changes >= 0
     ? changes
     : Number.POSITIVE_INFINITY;
 }
 
 const hadFlushOrReset = ([before, after]: CounterInterval): boolean =>
-  after.keys < before.keys || after.deleteCalls < before.deleteCalls || after.flushes !== before.flushes;
+  after.singleKeyRemovals < before.singleKeyRemovals ||
+  after.deleteCalls < before.deleteCalls ||
+  after.flushCalls !== before.flushCalls;
 
 /**
  * How many of the missing keys clients, expiry and eviction can have removed at most. A flush explains any number, as
@@ -89,7 +91,10 @@ export function maxExplainedRemovals(
   const deleteCalls = sum(sameRunIntervals.map(([before, after]) => after.deleteCalls - before.deleteCalls));
   const missingInWorstSlots = sum(missing.toSorted((a, b) => b - a).slice(0, deleteCalls));
   const deleted = Math.min(missingInWorstSlots, sum(sameRunIntervals.map(maxDeletedKeys)));
-  return deleted + sum(sameRunIntervals.map(([before, after]) => after.keys - before.keys));
+  return (
+    deleted +
+    sum(sameRunIntervals.map(([before, after]) => after.singleKeyRemovals - before.singleKeyRemovals))
+  );
 }
 
 /** The keys that each slot lacks. New keys in one slot do not make up for those of another. */

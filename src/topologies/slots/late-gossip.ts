@@ -35,8 +35,8 @@ export async function waitForBusMessagesFrom(
       {
         signal,
         timeoutMs: GOSSIP_TIMEOUT_MS,
-        everyMs: 5,
-        next: text('Check the network between these nodes, then try again.'),
+        pollIntervalMs: 5,
+        timeoutAdvice: text('Check the network between these nodes, then try again.'),
       },
     );
   try {

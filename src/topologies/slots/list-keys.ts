@@ -39,7 +39,7 @@ export async function listSlotKeys(
   mayExpire = true,
 ): Promise<SlotKeyListing[]> {
   try {
-    const replies = await source.controlConnection.batchBytes(
+    const replies = await source.controlConnection.runAllSettledAsBytes(
       slots.map((slot) => [
         'EVAL',
         LIST_KEYS_SCRIPT,
@@ -67,7 +67,7 @@ async function listWithoutSizes(
   slot: number,
   maxKeys: number,
 ): Promise<SlotKeyListing> {
-  const [keys] = await source.controlConnection.batchBytes(
+  const [keys] = await source.controlConnection.runAllSettledAsBytes(
     [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(maxKeys)]],
     timeLimits.slowReply,
   );

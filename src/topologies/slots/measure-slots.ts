@@ -36,7 +36,7 @@ export async function measureSlotBytes(
   for (const [, database = '0'] of keyspace.matchAll(/^db(\d+):/gm)) {
     const send = async (commands: (string | Buffer)[][]): Promise<(BytesReply | ServerError)[]> =>
       (
-        await controlConnection.batchBytes(
+        await controlConnection.runAllSettledAsBytes(
           [['SELECT', database], ...commands, ['SELECT', '0']],
           timeLimits.slowReply,
         )
@@ -85,12 +85,12 @@ export async function estimateMoveBytes(
 ): Promise<number> {
   const keyCount = totalKeysOf([move]);
   if (keyCount === 0) return 0;
-  const slotsWithKeys = move.slots.filter(({ keys }) => keys > 0);
+  const slotsWithKeys = move.slots.filter(({ keyCount: keys }) => keys > 0);
   const sampledSlots = slotsWithKeys.filter(
     (_, i) => i % Math.ceil(slotsWithKeys.length / MAX_SAMPLED_KEYS) === 0,
   );
-  const lists = await control.batchBytes(
-    sampledSlots.map(({ slot, keys }) => [
+  const lists = await control.runAllSettledAsBytes(
+    sampledSlots.map(({ slot, keyCount: keys }) => [
       'CLUSTER',
       'GETKEYSINSLOT',
       `${slot}`,
@@ -99,7 +99,7 @@ export async function estimateMoveBytes(
     timeLimits.slowReply,
   );
   const keys = lists.flat().filter((key) => Buffer.isBuffer(key));
-  const replies = await control.batchBytes(
+  const replies = await control.runAllSettledAsBytes(
     keys.map((key) => ['MEMORY', 'USAGE', key]),
     timeLimits.slowReply,
   );

@@ -1,17 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type BytesReply, ConnectionLost, type RedisCommand, type ServerError } from '../../core/redis/reply';
+import {
+  type BytesReply,
+  ConnectionLostError,
+  type RedisCommand,
+  type ServerError,
+} from '../../core/redis/reply';
 import { retryableFailure } from '../nodes/server-errors';
 import { MAX_RESENDS, type MigrationNode } from './migration-node';
-import type { MigrateCallSizer, MigrationPace } from './plans/migration-method';
+import type { MigrateKeyCountTuner, MigrationPace } from './plans/migration-method';
 
 type Replies = readonly (BytesReply | ServerError)[];
 
 interface MigrateCall {
   /** Sent in one batch. */
   readonly commands: readonly RedisCommand[];
-  readonly keys: number;
+  readonly keyCount: number;
   /** How long to wait for the replies. */
   readonly timeoutMs: number;
   /** Is called when the call's turn comes. */
@@ -28,7 +33,7 @@ interface WaitingCall extends MigrateCall {
  * other clients in between: if the target stalls, every call that was sent blocks the source until it times out. There
  * are several so that the source need not wait for us.
  */
-export class MigrateConnections {
+export class MigrateCommandPool {
   readonly #idleConnections: NodeConnection[];
   readonly #queue: WaitingCall[] = [];
   #lastReplyAt = 0;
@@ -36,7 +41,7 @@ export class MigrateConnections {
 
   constructor(
     private readonly source: MigrationNode,
-    private readonly callSizer: MigrateCallSizer,
+    private readonly callSizer: MigrateKeyCountTuner,
     private readonly pace: MigrationPace,
   ) {
     this.#idleConnections = source.migrateConnections.slice(0, pace.connectionCount);
@@ -68,7 +73,7 @@ export class MigrateConnections {
         continue;
       }
       const busyMs = await this.#execute(connection, call);
-      if (this.pace.pauseFactor > 0) await sleep(busyMs * this.pace.pauseFactor);
+      if (this.pace.pauseToCallRatio > 0) await sleep(busyMs * this.pace.pauseToCallRatio);
     }
     this.#idleConnections.push(connection);
   }
@@ -78,7 +83,7 @@ export class MigrateConnections {
     try {
       const sentAt = performance.now();
       const [startTime, ...replies] = await this.#send(connection, call);
-      const waitedMs = this.#recordWait(call.keys, sentAt);
+      const waitedMs = this.#recordWait(call.keyCount, sentAt);
       const serverMs = parseTimeMs(replies.pop()) - parseTimeMs(startTime);
       // If the ACL forbids TIME, all we know is that it took no longer than we waited.
       const busyMs = Number.isNaN(serverMs) ? waitedMs : Math.max(0, serverMs);
@@ -103,10 +108,10 @@ export class MigrateConnections {
   ): Promise<(BytesReply | ServerError)[]> {
     for (let resendCount = 0; ; resendCount++) {
       try {
-        return await connection.batchBytes([['TIME'], ...commands, ['TIME']], timeoutMs);
+        return await connection.runAllSettledAsBytes([['TIME'], ...commands, ['TIME']], timeoutMs);
       } catch (error) {
         const hasReplaceOption = commands.some((command) => command.includes('REPLACE'));
-        if (!(error instanceof ConnectionLost) || hasReplaceOption || resendCount === MAX_RESENDS)
+        if (!(error instanceof ConnectionLostError) || hasReplaceOption || resendCount === MAX_RESENDS)
           throw error;
         await connection.connect(timeoutMs);
         await this.source.assertLockHeld();

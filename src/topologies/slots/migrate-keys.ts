@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import { text } from '../../core/model/text';
-import { NoRoute } from '../../core/redis/dial';
-import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { type BytesReply, ConnectionLostError, NoReplyError, ServerError } from '../../core/redis/reply';
 import { retryableFailure } from '../nodes/server-errors';
-import type { MigrateConnections } from './migrate-connections';
+import type { MigrateCommandPool } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
 import { classifyMigrateError } from './plans/migration-method';
 import { remainingKeysCommand, type UnconfirmedKeys } from './unconfirmed-keys';
@@ -24,8 +24,8 @@ export interface KeyTransfer {
   readonly source: MigrationNode;
   readonly target: MigrationNode;
   readonly slot: number;
-  readonly connections: MigrateConnections;
-  readonly breaker: CircuitBreaker;
+  readonly connections: MigrateCommandPool;
+  readonly circuitBreaker: CircuitBreaker;
   readonly unconfirmedKeys: UnconfirmedKeys;
   /** How the source logs in to the target; the same for all nodes. */
   readonly login: Login | undefined;
@@ -44,7 +44,7 @@ export async function migrateKeys(
   keys: readonly Buffer[],
   isBig = false,
 ): Promise<void> {
-  const { breaker, unconfirmedKeys, slot, source, target } = transfer;
+  const { circuitBreaker: breaker, unconfirmedKeys, slot, source, target } = transfer;
   for (;;) {
     const isTrial = await breaker.waitForTurn(target).catch((error: unknown) => {
       throw sendFailure(transfer, keys, error);
@@ -52,12 +52,12 @@ export async function migrateKeys(
     let error: ServerError | undefined;
     try {
       await unconfirmedKeys.retractFromTarget(slot, source, target);
-      const reply = await sendMigrate(transfer, keys, { isBig, isTrial });
+      const reply = await sendMigrate(transfer, keys, { isBigKey: isBig, isTrial });
       if (reply === 'held') continue;
       error = reply;
     } catch (cause) {
       breaker.onFailure(cause, isTrial);
-      if (cause instanceof NoReply || cause instanceof NoRoute) continue;
+      if (cause instanceof NoReplyError || cause instanceof NoRouteError) continue;
       throw cause instanceof Failure ? cause : sendFailure(transfer, keys, cause);
     }
     const outcome = classifyMigrateError(error?.message);
@@ -81,13 +81,13 @@ async function replaceIfEqual(transfer: KeyTransfer, keys: readonly Buffer[], is
   const { source, target } = transfer;
   for (const key of keys)
     if (!(await haveSameKeyValue(source, target, key))) throw keyConflictFailure(transfer, key);
-  const error = await sendMigrate(transfer, keys, { isBig, isTrial: true, replace: true });
+  const error = await sendMigrate(transfer, keys, { isBigKey: isBig, isTrial: true, replace: true });
   if (error instanceof ServerError) throw sendFailure(transfer, keys, error);
   transfer.onKeyReplaced?.(transfer.slot);
 }
 
 interface MigrateOptions {
-  readonly isBig: boolean;
+  readonly isBigKey: boolean;
   /** Whether this call tests a target that has not been responding. */
   readonly isTrial: boolean;
   readonly replace?: boolean;
@@ -98,16 +98,16 @@ interface MigrateOptions {
  *   responding
  */
 async function sendMigrate(
-  { target, connections, breaker, login, slot, unconfirmedKeys }: KeyTransfer,
+  { target, connections, circuitBreaker: breaker, login, slot, unconfirmedKeys }: KeyTransfer,
   keys: readonly Buffer[],
-  { isBig, isTrial, replace = false }: MigrateOptions,
+  { isBigKey: isBig, isTrial, replace = false }: MigrateOptions,
 ): Promise<ServerError | 'held' | undefined> {
   const targetTimeoutMs = isBig ? BIG_KEY_TARGET_TIMEOUT_MS : TARGET_TIMEOUT_MS;
   const options = [...(replace ? ['REPLACE'] : []), ...migrateAuthArgs(login)];
   const targetArgs = [target.address, String(target.port), '', '0', String(targetTimeoutMs)];
   const replies = await connections.call({
     commands: [['MIGRATE', ...targetArgs, ...options, 'KEYS', ...keys], remainingKeysCommand(keys)],
-    keys: keys.length,
+    keyCount: keys.length,
     timeoutMs: MIGRATE_REPLY_GRACE_MS + 2 * targetTimeoutMs,
     shouldSkip: () => !isTrial && breaker.isOpen,
   });
@@ -214,7 +214,7 @@ export class CircuitBreaker {
         return true;
       } catch (error) {
         this.#isTrialRunning = false;
-        const isGone = error instanceof NoRoute || error instanceof ConnectionLost;
+        const isGone = error instanceof NoRouteError || error instanceof ConnectionLostError;
         this.#giveUpAfter(isGone ? UNREACHABLE_TIMEOUT_MS : RECOVERY_TIMEOUT_MS, error);
       }
     }
@@ -263,8 +263,8 @@ export async function haveSameKeyValue(
     ]);
     if (sourceDigest && targetDigest) return sourceDigest.equals(targetDigest);
     const [[sourceDump], [, targetDump]] = await Promise.all([
-      source.controlConnection.batchBytes([['DUMP', key]], DIGEST_TIMEOUT_MS),
-      target.controlConnection.batchBytes([['ASKING'], ['DUMP', key]], DIGEST_TIMEOUT_MS),
+      source.controlConnection.runAllSettledAsBytes([['DUMP', key]], DIGEST_TIMEOUT_MS),
+      target.controlConnection.runAllSettledAsBytes([['ASKING'], ['DUMP', key]], DIGEST_TIMEOUT_MS),
     ]);
     return Buffer.isBuffer(sourceDump) && Buffer.isBuffer(targetDump) && sourceDump.equals(targetDump);
   } catch (error) {
@@ -284,7 +284,7 @@ export async function haveSameKeyValue(
 async function readDigest(node: MigrationNode, key: Buffer): Promise<Buffer | undefined> {
   if (!node.localConnection) return undefined;
   const [reply] = await node.localConnection
-    .batchBytes([['DEBUG', 'DIGEST-VALUE', key]], DIGEST_TIMEOUT_MS)
+    .runAllSettledAsBytes([['DEBUG', 'DIGEST-VALUE', key]], DIGEST_TIMEOUT_MS)
     // An unreachable engine says nothing about the value: DUMP then decides, or fails with its own error.
     .catch((): [undefined] => [undefined]);
   const value: BytesReply | ServerError | undefined = Array.isArray(reply) ? reply[0] : undefined;

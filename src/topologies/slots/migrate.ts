@@ -25,10 +25,13 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { mastersOf, observedRole } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
-import { createClusterHoldRecorder, type HoldRecorder } from '../holds/holds';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
+import {
+  createClusterPromotionBlockRecorder,
+  type PromotionBlockRecorder,
+} from '../promotion-blocks/promotion-blocks';
 import { WritesAtRiskFailure } from './handover-guard';
 import { formatKeyForMessage } from './migrate-keys';
 import { MigrationMemoryGuard } from './migration-memory-guard';
@@ -43,13 +46,13 @@ const PROGRESS_INTERVAL_MS = 250;
 /** Within a few pings every node knows a slot's new owner. */
 const AGREEMENT_TIMEOUT_MS = 10_000;
 
-export interface MigrationContext extends Task {
-  readonly nodes: MigrationNodePool;
-  readonly counter: MigrationProgressTracker;
+export interface MigrationContext extends TopologyOperationScope {
+  readonly nodePool: MigrationNodePool;
+  readonly progressTracker: MigrationProgressTracker;
   readonly control: MigrationControl;
   readonly unconfirmedKeys: UnconfirmedKeys;
-  readonly ledger: MovedKeyVerifier;
-  readonly holdRecorder: HoldRecorder;
+  readonly movedKeyVerifier: MovedKeyVerifier;
+  readonly promotionBlockRecorder: PromotionBlockRecorder;
   readonly login: Login | undefined;
   readonly memoryGuard: MigrationMemoryGuard;
   /** Has the signal and the lock of `control`. */
@@ -62,8 +65,8 @@ type MigrationState = Omit<MigrationContext, 'login'>;
 
 interface MigrationSize {
   readonly method: MigrationMethod;
-  readonly slots: number;
-  readonly keys: number;
+  readonly slotCount: number;
+  readonly keyCount: number;
 }
 
 /**
@@ -74,7 +77,7 @@ interface MigrationSize {
  * @throws Failure, which says how many slots are still open
  */
 export function runMigration(
-  { monitor, topology, operation: outerOperation }: Task,
+  { monitor, topology, operation: outerOperation }: TopologyOperationScope,
   migrations: MigrationRegistry,
   size: MigrationSize,
   blockBudgetMs: number,
@@ -86,30 +89,30 @@ export function runMigration(
     const migration: MigrationState = {
       monitor,
       topology,
-      nodes,
-      counter: new MigrationProgressTracker(size.method, size.slots, size.keys, monitor.now),
+      nodePool: nodes,
+      progressTracker: new MigrationProgressTracker(size.method, size.slotCount, size.keyCount, monitor.now),
       control,
       unconfirmedKeys: new UnconfirmedKeys(control.assertLockHeld),
-      ledger: new MovedKeyVerifier(),
-      holdRecorder: createClusterHoldRecorder(monitor, topology),
+      movedKeyVerifier: new MovedKeyVerifier(),
+      promotionBlockRecorder: createClusterPromotionBlockRecorder(monitor, topology),
       memoryGuard: new MigrationMemoryGuard({ monitor, operation }, topology, nodes),
       operation,
       blockBudgetMs,
     };
-    const { counter, unconfirmedKeys, ledger, memoryGuard } = migration;
+    const { progressTracker: counter, unconfirmedKeys, movedKeyVerifier, memoryGuard } = migration;
     let areKeysVerified = false;
     const progressTimer = setInterval(() => reportProgress(counter.progress(control)), PROGRESS_INTERVAL_MS);
     reportProgress(counter.progress(control));
     try {
       const login = await monitor.credentials.loginOf(topology.id, 'admin');
       const longestBlockedMs = await moveSlots({ ...migration, login }).catch(ignoreCancelled);
-      const outcome = control.signal.aborted && counter.slotsDone < size.slots ? 'cancelled' : 'done';
+      const outcome = control.signal.aborted && counter.slotsDone < size.slotCount ? 'cancelled' : 'done';
       const slotsOpen = await confirmOwners(migration, outcome);
-      await ledger.verifyAll();
+      await movedKeyVerifier.verifyAll();
       areKeysVerified = true;
       const losses = await checkEvictions(migration);
       const result = counter.result(outcome, longestBlockedMs);
-      return { ...result, slotsOpen, losses, remarks: [...losses, ...result.remarks] };
+      return { ...result, slotsOpen, lossRemarks: losses, remarks: [...losses, ...result.remarks] };
     } catch (error) {
       const evictions = areKeysVerified ? [] : await memoryGuard.evictionsSoFar();
       const warnings = [...evictions, ...lateKeyWarnings(unconfirmedKeys)];
@@ -174,7 +177,7 @@ async function confirmOwners(
   migration: MigrationState,
   outcome: MigrationResult['outcome'],
 ): Promise<number> {
-  const { monitor, counter } = migration;
+  const { monitor, progressTracker: counter } = migration;
   for (const deadline = performance.now() + AGREEMENT_TIMEOUT_MS; ; await sleep(50)) {
     const topology = await waitForSlowNodes(monitor, migration.topology.id);
     const openSlotCount = countOpenSlotsOnMasters(topology);
@@ -200,7 +203,7 @@ const countOpenSlotsOnMasters = (topology: TopologySnapshot): number =>
   openSlots({ ...topology, nodes: mastersOf(topology) }).length;
 
 /** @returns the losses to report. @throws Failure for those that the user has not accepted */
-async function checkEvictions({ memoryGuard, counter }: MigrationState): Promise<Text[]> {
+async function checkEvictions({ memoryGuard, progressTracker: counter }: MigrationState): Promise<Text[]> {
   const { reports, hasUnacceptedLoss } = await memoryGuard
     .readMemoryLosses()
     .catch(
@@ -262,7 +265,7 @@ class MigrationProgressTracker {
   }
 
   /** Marks slots as no longer in progress. @param hasMoved whether the target owns them now */
-  end(from: string, to: string, slots: readonly number[], hasMoved: boolean): void {
+  endSlots(from: string, to: string, slots: readonly number[], hasMoved: boolean): void {
     const move = this.#openMoves.get(`${from} ${to}`);
     for (const slot of slots) move?.slots.delete(slot);
     if (!hasMoved) return;
@@ -278,8 +281,8 @@ class MigrationProgressTracker {
     return [...this.#openMoves.values()].reduce((sum, { slots }) => sum + slots.size, 0);
   }
 
-  progress(control: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
-    const state = control.signal.aborted ? 'cancelling' : control.paused ? 'paused' : 'running';
+  progress(control: Pick<MigrationControl, 'isPaused' | 'signal'>): MigrationProgress {
+    const state = control.signal.aborted ? 'cancelling' : control.isPaused ? 'paused' : 'running';
     const { keys, ms } = this.#sampleKeyRate();
     this.keysTotal = Math.max(this.keysTotal, this.keysDone);
     const keysLeft = this.keysTotal - this.keysDone;
@@ -293,7 +296,7 @@ class MigrationProgressTracker {
       keysPerSecond: state === 'paused' || ms === 0 ? 0 : Math.round((keys * 1000) / ms),
       // Estimated from the rate of keys; undefined while that is unknown or no keys are moving.
       remainingMs: ms < 500 || keys <= 0 ? undefined : Math.round((keysLeft * ms) / keys),
-      current: this.#currentMoves(),
+      currentMoves: this.#currentMoves(),
       remarks: [...this.#remarks],
     };
   }
@@ -357,13 +360,13 @@ async function withOpenSlotsAdvice(
   return new LockLostFailure(lockLoss.what, {
     next: joinTexts([...warnings, openSlotsMessage, ...(lockLoss.next ? [lockLoss.next] : [])], ' '),
     remedies: lockLoss.remedies,
-    about: lockLoss.about,
+    remedyTargetId: lockLoss.remedyTargetId,
     cause: lockLoss,
   });
 }
 
 async function describeOpenSlots(monitor: TopologyReader, topologyId: string): Promise<Text> {
-  const topology = await monitor.query(topologyId, { retry: true });
+  const topology = await monitor.queryNodesOrThrow(topologyId, { retry: true });
   const openSlotCount = countOpenSlotsOnMasters(topology);
   if (openSlotCount > 0)
     return text('{0} slots are still open: finish or undo the migration.', openSlotCount);

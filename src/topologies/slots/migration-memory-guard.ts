@@ -14,9 +14,9 @@ import {
   type ServerMemory,
   slotImportOverheadBytes,
 } from '../nodes/memory-limits';
+import type { OperationScope } from '../nodes/operation-scope';
 import { readMemoryAfterEviction, readServerMemory } from '../nodes/read-memory';
-import type { Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
 import { measureSlotBytes } from './measure-slots';
 import type { MigrationNodePool } from './migration-node';
@@ -33,7 +33,7 @@ export class MigrationMemoryGuard {
   readonly #fullCacheIds = new Set<string>();
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     private readonly topology: TopologySnapshot,
     private readonly nodes: MigrationNodePool,
   ) {}
@@ -44,13 +44,13 @@ export class MigrationMemoryGuard {
    */
   async assertEnoughMemoryFor(
     moves: readonly SlotMoveWithKeyCounts[],
-    acceptLoss = this.work.operation.acceptLoss,
+    acceptLoss = this.scope.operation.acceptLoss,
     otherLosses: readonly Text[] = [],
   ): Promise<void> {
     const movesWithKeys = moves.filter((move) => totalKeysOf([move]) > 0);
     const involvedIds = new Set(movesWithKeys.flatMap(({ from, to }) => [from, to]));
     const memories = new Map(
-      await settleAll([...involvedIds].map(async (id) => [id, await this.#readMemory(id)] as const)),
+      await awaitAllThenThrow([...involvedIds].map(async (id) => [id, await this.#readMemory(id)] as const)),
     );
     const sizes = new Map<string, readonly number[]>();
     const losses: Text[] = [];
@@ -62,7 +62,7 @@ export class MigrationMemoryGuard {
       const describeShortageFor = await this.#createLimitCheck(id, memory);
       const overhead = slotImportOverheadBytes(memory, sources);
       // Measuring takes time, and is needless if all that the sources hold would fit.
-      const maxBytes = sources.reduce((sum, { used }) => sum + used, overhead);
+      const maxBytes = sources.reduce((sum, { usedBytes: used }) => sum + used, overhead);
       const problem =
         describeShortageFor(maxBytes) &&
         describeShortageFor(overhead + (await this.#measureMoveBytes(incoming, sizes)));
@@ -93,15 +93,15 @@ export class MigrationMemoryGuard {
     let hasUnacceptedLoss = false;
     for (const [id, before] of this.#initialMemory) {
       const isTarget = this.#targetIds.has(id);
-      if (!isTarget && before.limit === 0) continue;
-      const { name, controlConnection } = this.nodes.of(id);
+      if (!isTarget && before.maxmemoryBytes === 0) continue;
+      const { name, controlConnection } = this.nodes.nodeById(id);
       const after = await readMemoryAfterEviction(controlConnection);
       const evictionMessage = describeEvictions(name, before, after);
       if (evictionMessage) reports.push(evictionMessage);
       const fullMessage = isTarget ? describeOutOfMemory(name, after) : undefined;
       if (fullMessage) reports.push(fullMessage);
       const isLoss = fullMessage ?? (isTarget && !this.#fullCacheIds.has(id) && evictionMessage);
-      if (isLoss && !this.work.operation.acceptLoss) hasUnacceptedLoss = true;
+      if (isLoss && !this.scope.operation.acceptLoss) hasUnacceptedLoss = true;
     }
     return { reports, hasUnacceptedLoss };
   }
@@ -109,11 +109,11 @@ export class MigrationMemoryGuard {
   /** The evictions on targets of a migration that has failed, as far as they still respond. */
   async evictionsSoFar(): Promise<Text[]> {
     const limitedTargets = [...this.#initialMemory].filter(
-      ([id, { limit }]) => this.#targetIds.has(id) && limit > 0,
+      ([id, { maxmemoryBytes: limit }]) => this.#targetIds.has(id) && limit > 0,
     );
-    const reports = await settleAll(
+    const reports = await awaitAllThenThrow(
       limitedTargets.map(([id, before]) => {
-        const { name, controlConnection } = this.nodes.of(id);
+        const { name, controlConnection } = this.nodes.nodeById(id);
         return readMemoryAfterEviction(controlConnection).then(
           (after) => describeEvictions(name, before, after),
           (error: unknown) => text('Evictions on {0} could not be checked ({1}).', name, errorMessage(error)),
@@ -124,16 +124,16 @@ export class MigrationMemoryGuard {
   }
 
   async #readMemory(id: string): Promise<ServerMemory> {
-    const memory = await readServerMemory(this.nodes.of(id).controlConnection);
+    const memory = await readServerMemory(this.nodes.nodeById(id).controlConnection);
     if (!this.#initialMemory.has(id)) this.#initialMemory.set(id, memory);
     return memory;
   }
 
   /** Replicas ignore maxmemory, but not the limits of their containers. */
   async #createLimitCheck(id: string, memory: ServerMemory): Promise<(bytes: number) => Text | undefined> {
-    const engine = await this.work.monitor.connect();
+    const engine = await this.scope.monitor.connect();
     const shard = this.topology.nodes.filter((n) => n.id === id || masterOf(n, this.topology)?.id === id);
-    const containers = await settleAll(
+    const containers = await awaitAllThenThrow(
       shard.filter(hasContainer).map(async ({ name, container }) => ({
         name,
         limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
@@ -145,9 +145,10 @@ export class MigrationMemoryGuard {
         .find(Boolean);
     // A cache grows no further than its maxmemory.
     if (this.#fullCacheIds.has(id))
-      return (bytes) => containerProblem(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
+      return (bytes) =>
+        containerProblem(Math.min(bytes, Math.max(0, memory.maxmemoryBytes - memory.usedBytes)));
     return (bytes) =>
-      containerProblem(bytes) ?? describeMemoryShortage(this.nodes.of(id).name, memory, bytes);
+      containerProblem(bytes) ?? describeMemoryShortage(this.nodes.nodeById(id).name, memory, bytes);
   }
 
   /** @param sizes the slots of the sources that have been measured, which this adds to */
@@ -158,16 +159,16 @@ export class MigrationMemoryGuard {
     let bytes = 0;
     let nextReportAt = performance.now() + PROGRESS_INTERVAL_MS;
     for (const { from, slots } of moves) {
-      const source = this.nodes.of(from);
+      const source = this.nodes.nodeById(from);
       const report = (keys: number): void => {
         if (performance.now() < nextReportAt) return;
         nextReportAt = performance.now() + PROGRESS_INTERVAL_MS;
-        this.work.operation.step(
+        this.scope.operation.reportStep(
           text('Checking for enough memory: measured {0} keys on {1}', formatCount(keys), source.name),
         );
       };
       const slotSizes =
-        sizes.get(from) ?? (await measureSlotBytes(source, this.work.operation.signal, report));
+        sizes.get(from) ?? (await measureSlotBytes(source, this.scope.operation.signal, report));
       sizes.set(from, slotSizes);
       for (const { slot } of slots) bytes += slotSizes[slot] ?? 0;
     }

@@ -13,7 +13,7 @@ import type { ServerTarget } from '../../core/redis/dial';
 import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/read-only-commands';
 import {
   type BytesReply,
-  ConnectionLost,
+  ConnectionLostError,
   type RedisCommand,
   type RedisReply,
   ServerError,
@@ -21,7 +21,7 @@ import {
 import { timeLimits } from '../../core/time-limits';
 import type { ConnectedServer } from '../nodes/keyspace';
 import { rethrowAsFailure } from '../nodes/server-errors';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { FAST_MIGRATION_PACE } from './plans/migration-method';
 
 /**
@@ -92,7 +92,7 @@ export class MigrationNodePool {
   }
 
   /** @throws Failure when the node is gone or does not respond as a cluster node */
-  of(nodeId: string): MigrationNode {
+  nodeById(nodeId: string): MigrationNode {
     const cachedNode = this.#byId.get(nodeId);
     if (cachedNode) return cachedNode;
     const node = this.topology.nodes.find((n) => n.id === nodeId);
@@ -118,7 +118,8 @@ export class MigrationNodePool {
         ? Array.from({ length: VALKEY_CONTROL_CONNECTION_COUNT }, createControlConnection)
         : [controlConnection],
       localConnection:
-        target.openTunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
+        target.openTunnel &&
+        new NodeConnection({ ...target, publishedAddress: undefined, containerAddress: undefined }),
     };
     this.#byId.set(nodeId, migrationNode);
     return migrationNode;
@@ -129,7 +130,7 @@ export class MigrationNodePool {
     const topology = this.topology;
     return topology.nodes
       .filter((node) => observedRole(node) === 'replica' && masterOf(node, topology)?.id === masterId)
-      .map(({ id }) => this.of(id));
+      .map(({ id }) => this.nodeById(id));
   }
 
   /** Whether a node's process has ended, according to the engine. One that is silent may only be frozen or cut off. */
@@ -160,8 +161,8 @@ export class MigrationNodePool {
 }
 
 /** Since Valkey 8, SETSLOT is replicated before it is executed (valkey#445). */
-export function replicatesSetSlot({ answer }: NodeSnapshot): boolean {
-  return answer.kind === 'data' && serverSupports(answer.server, 'replicatedSetSlot');
+export function replicatesSetSlot({ pollResult }: NodeSnapshot): boolean {
+  return pollResult.kind === 'data' && serverSupports(pollResult.server, 'replicatedSetSlot');
 }
 
 /** How often to retry when a replica is slow or restarting. */
@@ -186,7 +187,7 @@ export async function setSlotStates(
   onWait: (node: MigrationNode) => void = () => {},
 ): Promise<void> {
   const { controlConnections } = node;
-  await settleAll(
+  await awaitAllThenThrow(
     controlConnections.map(async (connection, i) => {
       const connectionSlots = slots.filter((_, n) => n % controlConnections.length === i);
       if (connectionSlots.length > 0) await sendSetSlots(node, connection, connectionSlots, state, onWait);
@@ -214,7 +215,7 @@ async function sendSetSlots(
     await connection.connect(timeLimits.stalledReply).catch(throwNoReply);
     await node.assertLockHeld();
     const commands = remainingSlots.map((slot) => setSlotCommand(slot, state));
-    const replies = await connection.batch(commands, timeLimits.stalledReply).catch(throwNoReply);
+    const replies = await connection.runAllSettled(commands, timeLimits.stalledReply).catch(throwNoReply);
     const refusals = replies.flatMap((reply, i) =>
       reply instanceof ServerError && !hasBecomeReplica(node, state, reply)
         ? [{ error: reply, slot: remainingSlots[i] ?? 0 }]
@@ -299,18 +300,18 @@ class ControlConnection extends NodeConnection {
     return super.run(args, timeoutMs);
   }
 
-  override batch(
+  override runAllSettled(
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.stalledReply,
   ): Promise<(RedisReply | ServerError)[]> {
-    return this.#sendWithRetry(commands, timeoutMs, () => super.batch(commands, timeoutMs));
+    return this.#sendWithRetry(commands, timeoutMs, () => super.runAllSettled(commands, timeoutMs));
   }
 
-  override batchBytes(
+  override runAllSettledAsBytes(
     commands: readonly RedisCommand[],
     timeoutMs = timeLimits.stalledReply,
   ): Promise<(BytesReply | ServerError)[]> {
-    return this.#sendWithRetry(commands, timeoutMs, () => super.batchBytes(commands, timeoutMs));
+    return this.#sendWithRetry(commands, timeoutMs, () => super.runAllSettledAsBytes(commands, timeoutMs));
   }
 
   async #sendWithRetry<T>(
@@ -322,7 +323,7 @@ class ControlConnection extends NodeConnection {
       try {
         return await send();
       } catch (error) {
-        if (!(error instanceof ConnectionLost) || resendCount === MAX_RESENDS) throw error;
+        if (!(error instanceof ConnectionLostError) || resendCount === MAX_RESENDS) throw error;
         const writeCommands = commands.filter((command) => !isReadOnlyCommand(command));
         if (!writeCommands.every((command) => IDEMPOTENT_COMMAND_PATTERN.test(commandPrefixOf(command))))
           throw error;

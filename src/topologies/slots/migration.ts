@@ -41,7 +41,7 @@ export const migrateSlots = (
     operation,
     (innerOperation) =>
       moveSlots({ monitor: app.monitor, operation: innerOperation }, app.migrations, topology.id, moves, {
-        blockBudgetMs: app.maxBlockingCallMs(),
+        maxMigrateCallMs: app.maxBlockingCallMs(),
         ...(method && { method }),
       }),
   );
@@ -88,22 +88,22 @@ function runWithReporting(
   return runOperation(
     app,
     topology,
-    { progressTitle, effects, hasSucceeded },
+    { progressTitle, intendedEffects: effects, hasSucceeded },
     operation,
     async (innerOperation) => {
       const endEntry = activity.beginOperation(topology.id, {
         what: progressTitle,
         nodes: [],
-        stepActions: [],
+        actionsShownAsSteps: [],
         topic: 'slots',
       });
       const recordOutcome = (end: Omit<LastMigrationOutcome, 'at'>, moves: readonly SlotMove[] = []) => {
         const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
         migrations.recordResult(topology.id, { at: monitor.now(), ...end });
-        endEntry({ severity, what: end.what, ...(fitInActivityEntry(moves) && { moves }) });
+        endEntry({ severity, what: end.summary, ...(fitInActivityEntry(moves) && { moves }) });
       };
       try {
-        const result = await app.features.observePrograms(
+        const result = await app.featureHooks.observeClientPrograms(
           app,
           topology,
           progressTitle,
@@ -115,10 +115,10 @@ function runWithReporting(
         );
         const { outcome, remarks } = result;
         recordOutcome(
-          { outcome, what: describeMigrationResult(result, topology.nodes), remarks },
+          { outcome, summary: describeMigrationResult(result, topology.nodes), remarks },
           result.moves,
         );
-        for (const what of result.losses ?? [])
+        for (const what of result.lossRemarks ?? [])
           activity.addEvent(topology.id, { severity: 'warning', what, nodes: [] });
         return result;
       } catch (error) {
@@ -129,13 +129,13 @@ function runWithReporting(
   );
 }
 
-function describeAbort(error: unknown): Pick<LastMigrationOutcome, 'outcome' | 'what'> {
+function describeAbort(error: unknown): Pick<LastMigrationOutcome, 'outcome' | 'summary'> {
   if (error instanceof Cancelled)
-    return { outcome: 'cancelled', what: text('The slot migration was canceled.') };
+    return { outcome: 'cancelled', summary: text('The slot migration was canceled.') };
   if (error instanceof LossNotAcceptedFailure)
-    return { outcome: 'cancelled', what: text('The slot migration was refused: {0}', error.what) };
+    return { outcome: 'cancelled', summary: text('The slot migration was refused: {0}', error.what) };
   const why = error instanceof Failure ? describeWithAdvice(error) : errorMessage(error);
-  return { outcome: 'failed', what: text('The slot migration failed: {0}', why) };
+  return { outcome: 'failed', summary: text('The slot migration failed: {0}', why) };
 }
 
 const describeWithAdvice = (failure: Failure): Text =>
@@ -149,7 +149,7 @@ export interface ReshardOutcome extends Omit<MigrationResult, 'method'> {
 
 export interface ReshardProposal extends Proposal<ReshardOutcome> {
   /** Estimates what the move would cost. That takes time, so it is not among the remarks. @throws Failure */
-  estimate(): Promise<Text[]>;
+  describeEstimate(): Promise<Text[]>;
 }
 
 /** Plans which slots move where. There are no lines if nothing has to move. @throws Failure */
@@ -167,8 +167,8 @@ export function proposeReshard(
     return {
       title: text('Move slots in {0}?', topology.name),
       remarks: [plan.why],
-      lines: [],
-      estimate: async () => [],
+      stepLines: [],
+      describeEstimate: async () => [],
       run: async () => ({
         outcome: 'done',
         ...emptyResult,
@@ -189,14 +189,14 @@ export function proposeSlotMoves(
   moves: readonly SlotMove[],
   {
     method,
-    shownRanges: maxRangesPerLine,
-  }: { readonly method?: MigrationMethod; readonly shownRanges?: number } = {},
+    maxRangesPerLine,
+  }: { readonly method?: MigrationMethod; readonly maxRangesPerLine?: number } = {},
 ): ReshardProposal {
   const nameOf = (id: string): string => findNodeByName(topology, id).name;
   return {
     title: text('Move slots in {0}?', topology.name),
     remarks: [],
-    lines: moves.map(({ from, to, slots }) =>
+    stepLines: moves.map(({ from, to, slots }) =>
       text(
         '{0} slots from {1} to {2}: {3}',
         countSlots(slots),
@@ -205,11 +205,11 @@ export function proposeSlotMoves(
         formatSlots(slots, maxRangesPerLine),
       ),
     ),
-    async estimate() {
+    async describeEstimate() {
       const { keys, bytes } = await estimateMigration(app.monitor, topology.id, moves);
       return [text('{0} keys ({1})', formatCount(keys), formatBytes(bytes))];
     },
-    check: (operation) => checkSlotMoves({ monitor: app.monitor, topology, operation }, moves),
+    runPreflightChecks: (operation) => checkSlotMoves({ monitor: app.monitor, topology, operation }, moves),
     async run(operation) {
       const result = await migrateSlots(app, topology, moves, method, operation);
       return { ...result, summary: describeMigrationResult(result) };

@@ -3,11 +3,11 @@ import { nothingChangedFailure } from '../../core/model/failure';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { MigrationMethod, MigrationResult, SlotMove } from '../../core/model/slots/migration-progress';
 import { text } from '../../core/model/text';
+import type { OperationScope } from '../nodes/operation-scope';
 import { findClusterSearchProblems } from '../nodes/search-problems';
-import type { Work } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
 import { assertMigrationNodesWritable } from './accepts-writes';
-import { moveAtomically } from './atomic';
+import { moveSlotsAtomically } from './atomic';
 import { chooseSafeMigrationMethod, prepareSlotMoves } from './check-moves';
 import { copyNewlyLoadedLibraries, planNonKeyDataCopy, waitForSearchIndexes } from './copy-non-key-data';
 import { countKeysOfMoves, type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
@@ -18,13 +18,13 @@ import { describeSlotMovesProblem } from './plans/moves';
 import type { NonKeyDataPlan } from './plans/plan-non-key-data';
 
 /** The default limit for how long one call may block a source. */
-export const DEFAULT_BLOCK_BUDGET_MS = 20;
+export const DEFAULT_MAX_MIGRATE_CALL_MS = 20;
 
 export interface SlotMoveOptions {
   /** Default: atomic if all nodes involved support it. Atomic migration is avoided where it can drop keys. */
   readonly method?: MigrationMethod;
   /** The longest that a call that moves keys may block a source, in ms. */
-  readonly blockBudgetMs?: number;
+  readonly maxMigrateCallMs?: number;
 }
 
 /**
@@ -34,13 +34,13 @@ export interface SlotMoveOptions {
  *   as expected; slots left open can be finished or undone
  */
 export async function moveSlots(
-  work: Work,
+  scope: OperationScope,
   migrations: MigrationRegistry,
   topologyId: string,
   moves: readonly SlotMove[],
   options: SlotMoveOptions,
 ): Promise<MigrationResult> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const topology = await waitForSlowNodes(monitor, topologyId, operation.signal);
   const problem = describeSlotMovesProblem(topology, moves);
   if (problem) throw nothingChangedFailure(text('Slots of {0} cannot be moved: {1}', topology.name, problem));
@@ -52,24 +52,24 @@ export async function moveSlots(
     options.method,
   );
   const slotCount = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
-  const blockBudgetMs = options.blockBudgetMs ?? DEFAULT_BLOCK_BUDGET_MS;
-  operation.step(text('Moving {0} slots of {1}', slotCount, topology.name));
-  const migrationSize = { method, slots: slotCount, keys: totalKeysOf(countedMoves) };
+  const blockBudgetMs = options.maxMigrateCallMs ?? DEFAULT_MAX_MIGRATE_CALL_MS;
+  operation.reportStep(text('Moving {0} slots of {1}', slotCount, topology.name));
+  const migrationSize = { method, slotCount, keyCount: totalKeysOf(countedMoves) };
   let getCompletedMoves = (): readonly SlotMove[] => [];
   const move = async (migration: MigrationContext): Promise<number | undefined> => {
     // A cancellation can end this function after some slots have moved.
-    getCompletedMoves = () => migration.counter.completedMoves;
-    if (isSafetyFallback) migration.counter.addRemark(why);
-    const copyPlan = await planNonKeyDataCopy(migration.nodes, moves, method);
+    getCompletedMoves = () => migration.progressTracker.completedMoves;
+    if (isSafetyFallback) migration.progressTracker.addRemark(why);
+    const copyPlan = await planNonKeyDataCopy(migration.nodePool, moves, method);
     await prepareSlotMoves(migration, countedMoves, copyPlan);
     const remainingMoves =
       method === 'atomic' ? await moveAtomicallyWithIndexes(migration, countedMoves, copyPlan) : countedMoves;
     if (remainingMoves.length === 0) return undefined;
-    await assertMigrationNodesWritable(migration.nodes, remainingMoves, 'keyByKey');
-    migration.counter.method = 'keyByKey';
+    await assertMigrationNodesWritable(migration.nodePool, remainingMoves, 'keyByKey');
+    migration.progressTracker.method = 'keyByKey';
     return moveKeyByKey(migration, remainingMoves, 'new');
   };
-  const result = await runMigration({ ...work, topology }, migrations, migrationSize, blockBudgetMs, move);
+  const result = await runMigration({ ...scope, topology }, migrations, migrationSize, blockBudgetMs, move);
   const searchProblems = await findClusterSearchProblems(monitor, monitor.store.get(topologyId) ?? topology);
   return { ...result, moves: getCompletedMoves(), remarks: [...result.remarks, ...searchProblems] };
 }
@@ -80,8 +80,8 @@ async function moveAtomicallyWithIndexes(
   moves: readonly SlotMoveWithKeyCounts[],
   { transfers }: NonKeyDataPlan,
 ): Promise<SlotMoveWithKeyCounts[]> {
-  const { nodes, counter, operation } = migration;
-  const remainingMoves = await moveAtomically(migration, moves);
+  const { nodePool: nodes, progressTracker: counter, operation } = migration;
+  const remainingMoves = await moveSlotsAtomically(migration, moves);
   for (const delivery of transfers)
     if (counter.completedMoves.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
       await waitForSearchIndexes(nodes, delivery, operation);

@@ -5,7 +5,7 @@ import { formatSlots, toSlotRanges } from '../../core/model/slot-ranges';
 import { type Text, text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
 import { wrapServerError } from '../nodes/server-errors';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { countNodeKeysInSlots } from './count-keys';
 import {
   type CounterInterval,
@@ -31,14 +31,14 @@ export class KeysMissingFailure extends Failure {
 }
 
 /** The removal counters of each node from before its keys were counted. */
-export type CountersByNode = ReadonlyMap<MigrationNode, KeyRemovalCounters>;
+export type KeyRemovalCountersByNode = ReadonlyMap<MigrationNode, KeyRemovalCounters>;
 
 /** The keys that slots should have on a node. */
 export interface ExpectedKeyCounts {
   readonly target: MigrationNode;
   readonly slots: readonly number[];
-  readonly keys: readonly number[];
-  readonly since: CountersByNode;
+  readonly keyCounts: readonly number[];
+  readonly removalCountersBefore: KeyRemovalCountersByNode;
   /** The keys that the target had before it took the slots over. Nothing that clients do on the source explains their loss. */
   readonly countsBeforeTakeover?: readonly number[] | undefined;
 }
@@ -53,10 +53,10 @@ export class MovedKeyVerifier {
   readonly #arrivedBySlot = new Map<number, { readonly target: MigrationNode; readonly keys: number }>();
 
   /** Call it before counting the keys of a batch. @throws Failure naming a node that does not respond */
-  async readCounters(
+  async readRemovalCounters(
     nodes: readonly MigrationNode[],
     maxAgeMs = MAX_COUNTERS_AGE_MS,
-  ): Promise<CountersByNode> {
+  ): Promise<KeyRemovalCountersByNode> {
     const readNode = async (node: MigrationNode) => {
       let latest = this.#latestCounters.get(node);
       if (!latest || performance.now() - latest.at >= maxAgeMs) {
@@ -67,12 +67,12 @@ export class MovedKeyVerifier {
       if (!this.#firstCounters.has(node)) this.#firstCounters.set(node, reading);
       return [node, reading] as const;
     };
-    return new Map(await settleAll(nodes.map(readNode)));
+    return new Map(await awaitAllThenThrow(nodes.map(readNode)));
   }
 
   /** Counts the keys of slots that have just changed their owner. @throws KeysMissingFailure, Failure */
-  async confirm(expected: ExpectedKeyCounts): Promise<void> {
-    const { target, slots, since, countsBeforeTakeover } = expected;
+  async verifyBatch(expected: ExpectedKeyCounts): Promise<void> {
+    const { target, slots, removalCountersBefore: since, countsBeforeTakeover } = expected;
     const actualCounts = await countNodeKeysInSlots(target, slots);
     for (const [i, slot] of slots.entries())
       this.#arrivedBySlot.set(slot, { target, keys: actualCounts[i] ?? 0 });
@@ -80,19 +80,19 @@ export class MovedKeyVerifier {
     const targetCounters = new Map([...since].filter(([node]) => node === target));
     if (countsBeforeTakeover)
       await this.#assertNoUnexplainedLoss(
-        { target, slots, keys: countsBeforeTakeover, since: targetCounters },
+        { target, slots, keyCounts: countsBeforeTakeover, removalCountersBefore: targetCounters },
         actualCounts,
       );
   }
 
   async #assertNoUnexplainedLoss(
-    { target, slots, keys, since }: ExpectedKeyCounts,
+    { target, slots, keyCounts: keys, removalCountersBefore: since }: ExpectedKeyCounts,
     actualCounts: readonly number[],
   ): Promise<void> {
     const missingBySlot = missingKeysBySlot(keys, actualCounts);
     const missingCount = missingBySlot.reduce((sum, one) => sum + one, 0);
     if (missingCount === 0) return;
-    const countersNow = await this.readCounters([...since.keys()], 0);
+    const countersNow = await this.readRemovalCounters([...since.keys()], 0);
     const intervals = [...since].map(
       ([node, before]): CounterInterval => [before, countersNow.get(node) ?? before],
     );
@@ -119,7 +119,12 @@ export class MovedKeyVerifier {
       if (arrivals.length === 0) continue;
       const slots = arrivals.map(([slot]) => slot);
       const keys = arrivals.map(([, one]) => one.keys);
-      await this.confirm({ target, slots, keys, since: new Map([[target, firstCounters]]) });
+      await this.verifyBatch({
+        target,
+        slots,
+        keyCounts: keys,
+        removalCountersBefore: new Map([[target, firstCounters]]),
+      });
     }
   }
 }

@@ -13,7 +13,7 @@ import type { SlotWithKeyCount } from './plans/migration-method';
 /** Limits that a target reports, beyond which it rejects keys. */
 export interface MigrationTargetLimits {
   /** Largest serialized value in bytes (proto-max-bulk-len). */
-  readonly valueBytes: number;
+  readonly maxValueBytes: number;
   /** Memory limit in bytes; infinite if there is none, or if the user has accepted that keys are evicted. */
   readonly maxMemoryBytes: number;
   /** Modules that are loaded on the source but not on the target. */
@@ -44,8 +44,8 @@ export async function readTargetLimits(
   mayEvict: boolean,
 ): Promise<MigrationTargetLimits> {
   const [[sourceModulesReply], [bulkLimitReply, targetModulesReply], memory] = await Promise.all([
-    source.controlConnection.batch([['MODULE', 'LIST']], timeLimits.slowReply),
-    target.controlConnection.batch(
+    source.controlConnection.runAllSettled([['MODULE', 'LIST']], timeLimits.slowReply),
+    target.controlConnection.runAllSettled(
       [
         ['CONFIG', 'GET', 'proto-max-bulk-len'],
         ['MODULE', 'LIST'],
@@ -57,8 +57,10 @@ export async function readTargetLimits(
   const toLimit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
   const targetModules = parseModuleNames(targetModulesReply);
   return {
-    valueBytes: toLimit(flatReplyToMap(bulkLimitReply)?.get('proto-max-bulk-len')),
-    maxMemoryBytes: toLimit(mayEvict && memory.evictionPolicy !== 'noeviction' ? undefined : memory.limit),
+    maxValueBytes: toLimit(flatReplyToMap(bulkLimitReply)?.get('proto-max-bulk-len')),
+    maxMemoryBytes: toLimit(
+      mayEvict && memory.evictionPolicy !== 'noeviction' ? undefined : memory.maxmemoryBytes,
+    ),
     missingModules: parseModuleNames(sourceModulesReply).filter((name) => !targetModules.includes(name)),
   };
 }
@@ -76,7 +78,7 @@ const MODULE_TYPE_NAME_LENGTH = 9;
  */
 export async function assertKeysMovable(
   { source, target }: { readonly source: MigrationNode; readonly target: MigrationNode },
-  { valueBytes, maxMemoryBytes, missingModules }: MigrationTargetLimits,
+  { maxValueBytes: valueBytes, maxMemoryBytes, missingModules }: MigrationTargetLimits,
   slots: readonly SlotWithKeyCount[],
   lists: readonly SlotKeyListing[],
 ): Promise<void> {
@@ -98,9 +100,12 @@ export async function assertKeysMovable(
       );
   }
   if (Number.isFinite(maxMemoryBytes)) {
-    const neededBytes = slots.reduce((sum, { keys }, i) => sum + estimateSlotBytes(lists[i], keys), 0);
+    const neededBytes = slots.reduce(
+      (sum, { keyCount: keys }, i) => sum + estimateSlotBytes(lists[i], keys),
+      0,
+    );
     // Clients may have filled the target since the migration began.
-    const { used } = await readServerMemory(target.controlConnection);
+    const { usedBytes: used } = await readServerMemory(target.controlConnection);
     if (neededBytes > 0 && used + neededBytes > maxMemoryBytes)
       throw new Failure(
         text(
@@ -117,7 +122,7 @@ export async function assertKeysMovable(
   }
   if (missingModules.length === 0) return;
   const keys = lists.flatMap(allKeysIn);
-  const types = await source.controlConnection.batchBytes(
+  const types = await source.controlConnection.runAllSettledAsBytes(
     keys.map((key) => ['TYPE', key]),
     timeLimits.slowReply,
   );
@@ -139,9 +144,10 @@ function estimateSlotBytes(list: SlotKeyListing | undefined, keyCount: number): 
 }
 
 async function readDumpSize(source: MigrationNode, key: Buffer): Promise<number> {
-  const [length]: (BytesReply | ServerError | undefined)[] = await source.controlConnection.batchBytes(
-    [['EVAL', "return #redis.call('DUMP', ARGV[1])", '0', key]],
-    timeLimits.slowReply,
-  );
+  const [length]: (BytesReply | ServerError | undefined)[] =
+    await source.controlConnection.runAllSettledAsBytes(
+      [['EVAL', "return #redis.call('DUMP', ARGV[1])", '0', key]],
+      timeLimits.slowReply,
+    );
   return Number(length) || 0;
 }

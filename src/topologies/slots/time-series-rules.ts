@@ -36,7 +36,7 @@ export async function describeCompactionRuleLoss(
 ): Promise<Text[]> {
   for (const id of new Set(moves.map(({ from }) => from))) {
     const sourceMoves = moves.filter(({ from }) => from === id);
-    const server = toConnectedServer(nodes.of(id));
+    const server = toConnectedServer(nodes.nodeById(id));
     if (totalKeysOf(sourceMoves) === 0 || !(await hasTimeSeriesModule(server))) continue;
     const movingSlots = new Set(sourceMoves.flatMap(({ slots }) => slots.map(({ slot }) => slot)));
     try {

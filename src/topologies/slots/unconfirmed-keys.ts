@@ -71,7 +71,7 @@ export class UnconfirmedKeys {
     for (const id of findSenderClientIds(String(await controlConnection.run(['CLIENT', 'LIST'])), source))
       await controlConnection.run(['CLIENT', 'KILL', 'ID', id]);
     await this.assertLockHeld();
-    const replies = await controlConnection.batchBytes(
+    const replies = await controlConnection.runAllSettledAsBytes(
       [['ASKING'], ['EVAL', RETRACT_SCRIPT, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
       RETRACT_TIMEOUT_MS,
     );

@@ -6,19 +6,22 @@ import { userActionTitle } from '../../core/model/user-actions';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { ServerError } from '../../core/redis/reply';
 import type { NodeInTopology } from '../nodes/node-handle';
+import type { OperationScope } from '../nodes/operation-scope';
 import { readPersistence } from '../nodes/persistence';
 import { isServerRequestError } from '../nodes/server-errors';
 import { describeUnownedSlotKeyLoss } from '../nodes/stranded-keys';
-import type { Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { saveRdbWithoutWritePause } from './stopping-server';
 
 /**
  * Refuses what no precaution can make safe, before the first of several servers is stopped.
  * @throws LossNotAcceptedFailure, Failure
  */
-export async function assertStoppable(work: Work, servers: readonly NodeInTopology[]): Promise<void> {
-  const { monitor, operation } = work;
+export async function assertStoppable(
+  scope: OperationScope,
+  servers: readonly NodeInTopology[],
+): Promise<void> {
+  const { monitor, operation } = scope;
   const check = async (server: NodeInTopology): Promise<Text[]> => {
     await assertCanExit(monitor, server);
     return describeUnownedSlotKeyLoss(monitor, server.node, 'start');
@@ -26,7 +29,7 @@ export async function assertStoppable(work: Work, servers: readonly NodeInTopolo
   // A server that does not respond must still be stoppable.
   const warnUnchecked = ({ node }: NodeInTopology) =>
     warnOnError(monitor.log, `${node.name} could not be checked before its stop`, isServerRequestError);
-  const losses = await settleAll(
+  const losses = await awaitAllThenThrow(
     servers.map(async (one) => (await check(one).catch(warnUnchecked(one))) ?? []),
   );
   const next = text('Use {0} first, which moves them to their owners.', userActionTitle('repair'));
@@ -38,7 +41,11 @@ async function assertCanExit(
   monitor: ServerAndContainerAccess,
   { node, topology }: NodeInTopology,
 ): Promise<void> {
-  if (node.answer.kind !== 'data' || node.answer.server.failedSave !== 'rdb_last_bgsave_status') return;
+  if (
+    node.pollResult.kind !== 'data' ||
+    node.pollResult.server.failedSaveInfoField !== 'rdb_last_bgsave_status'
+  )
+    return;
   if ((await readPersistence(monitor, { node, topology })) !== 'rdb') return;
   try {
     await saveRdbWithoutWritePause(monitor, node);

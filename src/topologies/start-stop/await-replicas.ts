@@ -8,9 +8,9 @@ import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { cancelableDelay } from '../../core/wait';
 import { nodeIdsInSameContainers, shardsContainingNodes } from '../newest-copy/find-shards';
 import { readNodeInfo } from '../nodes/node-state';
+import type { OperationScope } from '../nodes/operation-scope';
 import { isServerRequestError } from '../nodes/server-errors';
-import type { Work } from '../nodes/task';
-import { settleAll, waitWithProgress } from '../nodes/wait';
+import { awaitAllThenThrow, waitWithProgress } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
 
 /** A replica tries to connect once a second, and an attempt at the address of a stopped container takes three. */
@@ -25,9 +25,9 @@ export interface ReplicaRejoinWaiter {
    * to be loaded and compared. And it cannot stand in for a master that restarts next.
    * @throws Failure, Cancelled
    */
-  beforeRestart(nodeId: string): Promise<void>;
+  waitBeforeRestart(nodeId: string): Promise<void>;
   /** Other operations refuse to work beside a replica that is still loading. @throws Failure, Cancelled */
-  afterRestarts(): Promise<void>;
+  waitAfterRestarts(): Promise<void>;
 }
 
 /**
@@ -35,17 +35,20 @@ export interface ReplicaRejoinWaiter {
  * @throws Failure
  */
 export async function createReplicaRejoinWaiter(
-  work: Work,
+  scope: OperationScope,
   nodeIds: readonly string[],
 ): Promise<ReplicaRejoinWaiter> {
-  const { monitor } = work;
+  const { monitor } = scope;
   const isChosen = ({ id }: NodeSnapshot): boolean => nodeIds.includes(id);
   const shards: { readonly ids: string[]; readonly healthyNodes: NodeSnapshot[] }[] = [];
-  for (const { id, nodes, manual } of monitor.store.topologies) {
+  for (const { id, nodes, manualMode: manual } of monitor.store.topologies) {
     // In manual mode, the user wants to see what the servers do by themselves.
     if (manual || !nodes.some(isChosen)) continue;
     const affectedIds = nodeIdsInSameContainers(monitor, nodes.filter(isChosen));
-    for (const { nodes: shardNodes } of shardsContainingNodes(await monitor.query(id), affectedIds)) {
+    for (const { nodes: shardNodes } of shardsContainingNodes(
+      await monitor.queryNodesOrThrow(id),
+      affectedIds,
+    )) {
       const hasMaster = shardNodes.some((node) => observedRole(node) === 'master');
       const healthyNodes = shardNodes.filter(
         (node) => isMasterOrLinkedReplica(node) || (hasMaster && isChosen(node) && !isRunningOrPaused(node)),
@@ -55,10 +58,10 @@ export async function createReplicaRejoinWaiter(
   }
   const interruptedNodes = new Set<NodeSnapshot>();
   const wait = async (nodes: readonly NodeSnapshot[], nextToStopId?: string): Promise<void> => {
-    await settleAll(nodes.map((node) => waitForRejoin(work, node, node.id === nextToStopId)));
+    await awaitAllThenThrow(nodes.map((node) => waitForRejoin(scope, node, node.id === nextToStopId)));
   };
   return {
-    async beforeRestart(nodeId) {
+    async waitBeforeRestart(nodeId) {
       const healthyNodes = shards.find(({ ids }) => ids.includes(nodeId))?.healthyNodes ?? [];
       const currentNode = monitor.store.findNode(nodeId)?.node;
       const isReplica = currentNode !== undefined && observedRole(currentNode) === 'replica';
@@ -71,7 +74,7 @@ export async function createReplicaRejoinWaiter(
       );
       for (const node of affectedNodes) interruptedNodes.add(node);
     },
-    afterRestarts: () => wait([...interruptedNodes]),
+    waitAfterRestarts: () => wait([...interruptedNodes]),
   };
 }
 
@@ -86,13 +89,14 @@ export function sortForRestart({ store }: TopologyReader, nodeIds: readonly stri
   return nodeIds.toSorted((a, b) => Number(masters.includes(b)) - Number(masters.includes(a)));
 }
 
-const isMasterOrLinkedReplica = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.link === 'up');
+const isMasterOrLinkedReplica = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' &&
+  (pollResult.replication.role === 'master' || pollResult.replication.linkStatus === 'up');
 
 /** Gives up on a replica that makes no progress. The checks that follow, and `status`, deal with that. */
-function waitForRejoin(work: Work, node: NodeSnapshot, isNextToStop: boolean): Promise<void> {
-  const { monitor } = work;
-  const { step, signal } = work.operation;
+function waitForRejoin(scope: OperationScope, node: NodeSnapshot, isNextToStop: boolean): Promise<void> {
+  const { monitor } = scope;
+  const { reportStep: step, signal } = scope.operation;
   return waitWithProgress(step, text('Waiting for {0} to rejoin', node.name), async (reportCause) => {
     const startedAt = performance.now();
     for (let lastBusyAt = startedAt; ; await cancelableDelay(50, signal)) {
@@ -100,7 +104,7 @@ function waitForRejoin(work: Work, node: NodeSnapshot, isNextToStop: boolean): P
       let timeoutMs = CONNECT_TIMEOUT_MS;
       try {
         const info = await readNodeInfo(monitor, node);
-        why = describeOngoingWork(info, isNextToStop);
+        why = describeBackgroundActivity(info, isNextToStop);
         if (why !== undefined) lastBusyAt = performance.now();
         else if (info.get('master_link_status') === 'down') why = 'master_link_status:down';
         else return;
@@ -118,7 +122,7 @@ function waitForRejoin(work: Work, node: NodeSnapshot, isNextToStop: boolean): P
 }
 
 /** After a synchronization, a server refuses to exit until it has written its append-only file. */
-function describeOngoingWork(info: InfoFields, isNextToStop: boolean): string | undefined {
+function describeBackgroundActivity(info: InfoFields, isNextToStop: boolean): string | undefined {
   const rewriteFields = isNextToStop && info.get('role') === 'slave' ? ['aof_rewrite_in_progress'] : [];
   const field = ['loading', 'master_sync_in_progress', ...rewriteFields].find(
     (name) => info.get(name) === '1',

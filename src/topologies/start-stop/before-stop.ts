@@ -18,7 +18,6 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { cancelableDelay } from '../../core/wait';
 import { assertNoOpenSlots } from '../failover/plan-failover';
 import { runFailover } from '../failover/run-failover';
-import { holdReplicaFromPromotion, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
 import { type ShardActionPlan, shardStepsOfKind } from '../newest-copy/decision';
 import { describeShardLoss } from '../newest-copy/describe-loss';
 import {
@@ -30,10 +29,11 @@ import {
 import { recordDataLossConsent } from '../newest-copy/record-stop';
 import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
 import { replicaKnowsOpenSlots } from '../nodes/master-status';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { shardOfNode } from '../nodes/shard-roles';
-import type { Task, Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
+import { blockPromotion, SENTINEL_INFO_REFRESH_WAIT_MS } from '../promotion-blocks/promotion-blocks';
 import { finishOpenSlotMoves } from '../slots/close-migration';
 import type { WriteBlocks } from '../write-pause/write-blocks';
 import { runBackupSteps } from './safeguards';
@@ -48,7 +48,8 @@ async function previewStop(analyzer: ShardAnalyzer, nodes: readonly string[]): P
     (node) => nodes.includes(node.id) && observedRole(node) === 'master',
   );
   const isDataKeptOrLossAccepted =
-    acceptsLoss || (await settleAll(masters.map((node) => analyzer.keepsDataAfterStop(node)))).every(Boolean);
+    acceptsLoss ||
+    (await awaitAllThenThrow(masters.map((node) => analyzer.keepsDataAfterStop(node)))).every(Boolean);
   return analyzer.plan(action, { catchUpTimeoutMs: isDataKeptOrLossAccepted ? 0 : COPY_TIMEOUT_MS });
 }
 
@@ -87,10 +88,13 @@ async function findLossesInShards(
     const topology = await monitor.queryNodes(id);
     if (!topology) continue;
     const preview = async (shard: ShardNodes) => {
-      const analyzer = new ShardAnalyzer(monitor, topology, shard, { signal: NEVER_ABORTED, step() {} });
+      const analyzer = new ShardAnalyzer(monitor, topology, shard, {
+        signal: NEVER_ABORTED,
+        reportStep() {},
+      });
       return { reader: analyzer, ...(await previewStop(analyzer, ids).finally(() => analyzer.close())) };
     };
-    for (const { reader: analyzer, losses } of await settleAll(
+    for (const { reader: analyzer, losses } of await awaitAllThenThrow(
       shardsContainingNodes(topology, ids).filter(includesShard).map(preview),
     )) {
       nodesLosingDataByShard.push(losses.map(({ node }) => analyzer.node(node)));
@@ -113,7 +117,7 @@ function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text
     nodes.toSorted((a, b) => keyCountOf(b) - keyCountOf(a)).slice(0, 1),
   );
   const respondingNodes = nodesWithMostKeys.filter(observedRole);
-  const silentNodes = nodesWithMostKeys.filter((node) => !observedRole(node));
+  const unresponsiveNodes = nodesWithMostKeys.filter((node) => !observedRole(node));
   const keyCount = formatCount(respondingNodes.reduce((sum, node) => sum + keyCountOf(node), 0));
   const certainLoss = respondingNodes.some((node) => keyCountOf(node) > 0)
     ? text('Data that is only in memory will be lost: {0} (keys: {1})', joinNames(respondingNodes), keyCount)
@@ -123,11 +127,11 @@ function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text
       );
   const possibleLoss = text(
     'Data that is only in memory may be lost: {0} (not responding)',
-    joinNames(silentNodes),
+    joinNames(unresponsiveNodes),
   );
   return [
     ...(respondingNodes.length > 0 ? [certainLoss] : []),
-    ...(silentNodes.length > 0 ? [possibleLoss] : []),
+    ...(unresponsiveNodes.length > 0 ? [possibleLoss] : []),
   ];
 }
 
@@ -136,7 +140,7 @@ function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function prepareNodesForStop(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   nodeIds: readonly string[],
   lossAcceptedNodeIds: readonly string[],
   writeBlocks: WriteBlocks,
@@ -145,7 +149,7 @@ export async function prepareNodesForStop(
     (shard) => new ShardAnalyzer(monitor, topology, shard, operation),
   );
   try {
-    const plans = await settleAll(
+    const plans = await awaitAllThenThrow(
       analyzers.map(async (analyzer) => ({ reader: analyzer, ...(await previewStop(analyzer, nodeIds)) })),
     );
     const nodesLosingData = plans.map(({ reader: analyzer, losses }) =>
@@ -155,29 +159,31 @@ export async function prepareNodesForStop(
     const remarks: Remark[] = [];
     for (const { reader: analyzer, steps } of plans) {
       remarks.push(...(await runBackupSteps(analyzer, steps, writeBlocks)));
-      if (!hasMaster(analyzer.shard)) await holdReplicasFromElection(analyzer, steps);
+      if (!hasMaster(analyzer.shard)) await blockReplicaPromotions(analyzer, steps);
     }
     return remarks;
   } finally {
-    await settleAll(analyzers.map((analyzer) => analyzer.close()));
+    await awaitAllThenThrow(analyzers.map((analyzer) => analyzer.close()));
   }
 }
 
 const hasMaster = ({ nodes }: ShardNodes): boolean => nodes.some((node) => observedRole(node) === 'master');
 
 /** For a shard whose master is down already. */
-async function holdReplicasFromElection(
+async function blockReplicaPromotions(
   analyzer: ShardAnalyzer,
   steps: ShardActionPlan['steps'],
 ): Promise<void> {
   const { monitor, topology, operation } = analyzer;
-  const holds = shardStepsOfKind(steps, 'hold');
+  const promotionBlocks = shardStepsOfKind(steps, 'hold');
   for (const { node } of shardStepsOfKind(steps, 'giveUp'))
     await recordDataLossConsent(analyzer, analyzer.node(node));
-  if (holds.length === 0) return;
+  if (promotionBlocks.length === 0) return;
   await operation.assertLockHeld?.();
-  await settleAll(holds.map(({ node }) => holdReplicaFromPromotion(monitor, topology, analyzer.node(node))));
-  await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
+  await awaitAllThenThrow(
+    promotionBlocks.map(({ node }) => blockPromotion(monitor, topology, analyzer.node(node))),
+  );
+  await cancelableDelay(SENTINEL_INFO_REFRESH_WAIT_MS, operation.signal);
 }
 
 /**
@@ -186,16 +192,16 @@ async function holdReplicasFromElection(
  * @throws LossNotAcceptedFailure, Failure, Cancelled; the node must not be restarted then
  */
 export async function prepareNodeForRestart(
-  work: Work,
+  scope: OperationScope,
   nodeId: string,
   mayLoseData: boolean,
   writeBlocks: WriteBlocks,
 ): Promise<Remark[]> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const server = monitor.store.findNode(nodeId);
   if (!server) return [];
   for (const deadline = performance.now() + COPY_TIMEOUT_MS; ; await cancelableDelay(250, operation.signal)) {
-    const topology = await monitor.query(server.topology.id);
+    const topology = await monitor.queryNodesOrThrow(server.topology.id);
     const [shard] = shardsContainingNodes(topology, [nodeId]);
     if (!shard) return [];
     const analyzer = new ShardAnalyzer(monitor, topology, shard, operation);
@@ -206,7 +212,7 @@ export async function prepareNodeForRestart(
       const mayBeCopied =
         isRunning(node) && observedRole(node) !== 'replica' && shard.nodes.filter(isRunning).length > 1;
       if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && performance.now() < deadline) {
-        operation.step(text('Waiting for a replica of {0} to catch up', node.name));
+        operation.reportStep(text('Waiting for a replica of {0} to catch up', node.name));
         continue;
       }
       if (!mayLoseData) refuseRestartIfLossy(analyzer, node, plan);
@@ -218,9 +224,9 @@ export async function prepareNodeForRestart(
           kind: 'stop',
           nodes: [nodeId],
           acceptsLoss: true,
-          comesBack: true,
+          isPartOfRestart: true,
         });
-        await holdReplicasFromElection(analyzer, stopPlan.steps);
+        await blockReplicaPromotions(analyzer, stopPlan.steps);
       }
       return remarks;
     } finally {
@@ -250,11 +256,13 @@ function refuseRestartIfLossy(
 }
 
 async function failOverBeforeRestart(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   node: NodeSnapshot,
 ): Promise<Remark> {
   assertNoOpenSlots(node, topology);
-  operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
+  operation.reportStep(
+    text('{0} keeps no data on disk, so a replica is promoted to master first', node.name),
+  );
   const { to } = await runFailover({ monitor, operation }, topology.id, node.id);
   return { node: node.id, what: text('{1} became master, because {0} keeps no data on disk', node.name, to) };
 }
@@ -265,10 +273,10 @@ async function failOverBeforeRestart(
  * @throws LockLostFailure, Cancelled
  */
 export async function finishOpenSlotsBeforeStop(
-  task: Task,
+  topologyScope: TopologyOperationScope,
   stoppingIds: readonly string[],
 ): Promise<Remark[]> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = topologyScope;
   const master = topology.nodes.find(
     (node) =>
       stoppingIds.includes(node.id) &&

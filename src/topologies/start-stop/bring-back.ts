@@ -1,11 +1,11 @@
-import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { readShutdownRecords } from '../../core/docker/records/shutdown-records';
 import { warnOnError } from '../../core/model/failure';
 import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { topologiesContainingNodes } from '../newest-copy/find-shards';
+import type { OperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
-import type { Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { type LockAwareChange, runLockedIfNeeded } from '../operations/locks';
 import type { StartNodesOptions } from './prepare-starts';
 import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-starter';
@@ -20,37 +20,37 @@ type StartContainers = (nodeIds: readonly string[], operation: OperationContext)
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export function startNodesSafely(
-  work: Work,
+  scope: OperationScope,
   nodeIds: readonly string[],
   startContainers: StartContainers,
   options: StartNodesOptions = {},
 ): Promise<Remark[]> {
-  return runLockedIfNeeded(work, (operation) =>
-    prepareSafeStart({ ...work, operation }, nodeIds, startContainers, options),
+  return runLockedIfNeeded(scope, (operation) =>
+    prepareSafeStart({ ...scope, operation }, nodeIds, startContainers, options),
   );
 }
 
 /** Reads how the nodes went down. Their return needs the lock only to change other nodes than these. @throws Failure */
 async function prepareSafeStart(
-  work: Work,
+  scope: OperationScope,
   nodeIds: readonly string[],
   startContainers: StartContainers,
   options: StartNodesOptions,
 ): Promise<LockAwareChange<Remark[]>> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  const starters = await settleAll(
+  const starters = await awaitAllThenThrow(
     topologiesContainingNodes(monitor, nodeIds).map(async (topology) => {
       const containerIds = topology.nodes.flatMap(({ container }) => container?.id ?? []);
-      const records = await readTakeDownRecords(engine, topology.id, containerIds);
+      const records = await readShutdownRecords(engine, topology.id, containerIds);
       return new TopologyStarter(monitor, topology, nodeIds, records, operation, options);
     }),
   );
   return {
-    prefersLock: () => someInOrder(starters, (starter) => starter.prefersLock()),
+    prefersLock: () => someInOrder(starters, (starter) => starter.wouldBenefitFromLock()),
     warningWithoutLock: 'starting without a hold on the sentinels',
     requiresLock: () => someInOrder(starters, (starter) => starter.requiresLock()),
-    run: () => runStarters(work, starters, nodeIds, startContainers),
+    run: () => runStarters(scope, starters, nodeIds, startContainers),
   };
 }
 
@@ -64,7 +64,7 @@ async function someInOrder<T>(items: readonly T[], test: (item: T) => Promise<bo
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 async function runStarters(
-  { monitor, operation }: Work<TopologyReader>,
+  { monitor, operation }: OperationScope<TopologyReader>,
   starters: readonly TopologyStarter[],
   nodeIds: readonly string[],
   startContainers: StartContainers,
@@ -74,12 +74,12 @@ async function runStarters(
     for (const starter of starters) await starter.beforeStart(ids);
     await startContainers(ids, operation);
     // Not cancellable: a replica that has started has to be held back.
-    await settleAll(starters.map((one) => one.afterStart(ids)));
+    await awaitAllThenThrow(starters.map((one) => one.afterStart(ids)));
   };
   const finishStarters = async (waitMs: number): Promise<Remark[]> =>
-    (await settleAll(starters.map((one) => one.end(waitMs)))).flat();
+    (await awaitAllThenThrow(starters.map((one) => one.waitAndCleanUp(waitMs)))).flat();
   try {
-    if (!operation.withLock) for (const starter of starters) await starter.plan();
+    if (!operation.withDeferredLock) for (const starter of starters) await starter.plan();
     for (const starter of starters) await starter.prepare();
     const idsToStartFirst = starters.flatMap((one) => one.idsToStartFirst);
     await startAll(idsToStartFirst);

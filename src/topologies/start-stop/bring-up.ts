@@ -1,8 +1,8 @@
-import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { readSentinelPauses, readShutdownRecords } from '../../core/docker/records/shutdown-records';
 import { startableNodes } from '../../core/model/capabilities';
 import { assertChecksPassed, type ReadinessCheck } from '../../core/model/checks';
 import { assertActionPossible } from '../../core/model/conditions';
-import { holdRecordsIn } from '../../core/model/copies/take-down-record';
+import { promotionBlocksIn } from '../../core/model/copies/shutdown-record';
 import { Failure, requireTopologyExists, rethrowWithChanges } from '../../core/model/failure';
 import { outageOf } from '../../core/model/health/outage';
 import type { TopologySecrets } from '../../core/model/secrets';
@@ -21,20 +21,20 @@ import {
   VERIFICATION_TIMEOUT_MS,
   writeCompletionMarker,
 } from '../create/create-topology';
-import { releaseHolds } from '../holds/release-holds';
 import { refuseWhileRestoring } from '../lockout/admit-clients';
 import { createNodeHandles } from '../nodes/node-handle';
+import type { OperationScope } from '../nodes/operation-scope';
 import { refreshTimeSeriesClusterMap } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
-import type { Work } from '../nodes/task';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
+import { releasePromotionBlocks } from '../promotion-blocks/release-promotion-blocks';
 import { removeUnusedNetwork } from '../rebuild/interrupted-creation';
 import { beyondRepairFailure } from '../rebuild/rebuild-topology';
 import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
 import { confirmNodesStarted } from '../verify/node-states';
 import { checkContainersRunning, runReadinessChecks, verifyRunningNodes } from '../verify/verify-topology';
-import { startNodes, stopAndRebuild } from './lifecycle';
+import { startNodes, stopAndRebuildTopology } from './lifecycle';
 import { resumePausedSentinels } from './outdated-sentinels';
 
 /** Restarted servers load their data, and replicas reconnect. */
@@ -44,7 +44,7 @@ interface BringUpOptions {
   /** For a new topology; an existing one keeps its own. */
   readonly secrets: TopologySecrets;
   /** Identifies the topology file that asks for it. */
-  readonly file: string;
+  readonly fileUriHash: string;
   readonly loadData: InitialDataLoader | undefined;
 }
 
@@ -54,36 +54,36 @@ interface BringUpOptions {
  * @throws Failure, Cancelled
  */
 export async function createOrStart(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   spec: Spec,
-  { secrets, file, loadData }: BringUpOptions,
-): Promise<{ id: string; made: boolean; remarks?: readonly Remark[] }> {
+  { secrets, fileUriHash: file, loadData }: BringUpOptions,
+): Promise<{ id: string; wasCreated: boolean; remarks?: readonly Remark[] }> {
   const engine = await monitor.connect();
-  await monitor.relist();
+  await monitor.relistTopologies();
   const existingTopology = findCreatedTopology(monitor, spec.name);
   if (!existingTopology) {
     await removeUnusedNetwork({ monitor, operation }, spec.name);
     const specWithFreePorts = await withFreePortRanges(engine, spec);
     const { id } = await createTopology({ monitor, operation }, specWithFreePorts, secrets, {
-      file,
+      topologyFileId: file,
       loadData,
     });
-    return { id, made: true };
+    return { id, wasCreated: true };
   }
   if (existingTopology.state === 'incomplete' && existingTopology.spec?.seeded)
     throw unseededFailure(existingTopology);
   if (
     existingTopology.state !== 'complete' &&
-    !(existingTopology.state === 'partial' && existingTopology.missing)
+    !(existingTopology.state === 'partial' && existingTopology.missingParts)
   )
     throw cannotBringUpFailure(existingTopology, existingTopology.state);
   const stoppedNodes = startableNodes(existingTopology);
-  if (existingTopology.missing)
-    await stopAndRebuild({ monitor, topology: existingTopology, operation }, spec.image);
+  if (existingTopology.missingParts)
+    await stopAndRebuildTopology({ monitor, topology: existingTopology, operation }, spec.image);
   const remarks: Remark[] = [];
   if (stoppedNodes.length > 0) {
     const ids = stoppedNodes.map((node) => node.id);
-    const completedChanges = existingTopology.missing
+    const completedChanges = existingTopology.missingParts
       ? [text('The missing parts of {0} were created again.', existingTopology.name)]
       : [];
     remarks.push(
@@ -100,16 +100,17 @@ export async function createOrStart(
         resumePausedSentinels({ monitor, operation: lockedOperation }, existingTopology.id),
       )),
     );
-  if (existingTopology.manual) assertActionPossible(await monitor.query(existingTopology.id), 'wait');
+  if (existingTopology.manualMode)
+    assertActionPossible(await monitor.queryNodesOrThrow(existingTopology.id), 'wait');
   await refuseWhileRestoring(monitor, existingTopology);
-  operation.step(text('Waiting until {0} is ready', existingTopology.name));
+  operation.reportStep(text('Waiting until {0} is ready', existingTopology.name));
   await waitUntilTopologyVerified({ monitor, operation }, existingTopology.id, READY_TIMEOUT_MS);
   // It is not ready for a failover while an interrupted restart still holds that off.
-  if (holdRecordsIn(await readTakeDownRecords(engine, existingTopology.id)).length > 0)
+  if (promotionBlocksIn(await readShutdownRecords(engine, existingTopology.id)).length > 0)
     await runLockedStep(operation, (lockedOperation) =>
-      releaseHolds({ monitor, operation: lockedOperation }, existingTopology.id),
+      releasePromotionBlocks({ monitor, operation: lockedOperation }, existingTopology.id),
     );
-  return { id: existingTopology.id, made: false, ...(remarks.length > 0 && { remarks }) };
+  return { id: existingTopology.id, wasCreated: false, ...(remarks.length > 0 && { remarks }) };
 }
 
 /** Loading the data again could overwrite what programs have written since. */
@@ -128,13 +129,13 @@ function cannotBringUpFailure(
       return new Failure(text('{0} is still being created', name), {
         next: text('Wait until it is ready.'),
         remedies: ['openDashboard'],
-        about: id,
+        remedyTargetId: id,
       });
     case 'incomplete':
       return new Failure(text('{0} exists, but its creation was not finished', name), {
         next: text('Finish creating the topology first, or remove it, which deletes its data.'),
         remedies: ['finishTopology', 'removeTopology'],
-        about: id,
+        remedyTargetId: id,
       });
     case 'partial':
       return beyondRepairFailure(id, text('{0} exists, but some of its containers are missing', name));
@@ -147,7 +148,7 @@ function cannotBringUpFailure(
  * @throws Failure, Cancelled
  */
 export async function finishInterruptedCreation(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   topologyId: string,
 ): Promise<void> {
   const engine = await monitor.connect();
@@ -168,16 +169,17 @@ export async function finishInterruptedCreation(
   await startNodes({ monitor, operation }, stoppedIds);
   const topology = requireTopologyExists(monitor.store.get(topologyId));
   const nodes = await createNodeHandles(monitor, topology);
-  if (topology.manual) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
+  if (topology.manualMode)
+    await awaitAllThenThrow(nodes.map((node) => waitForServer(node, operation.signal)));
   else {
-    operation.step(text('Connecting {0} nodes', nodes.length));
+    operation.reportStep(text('Connecting {0} nodes', nodes.length));
     const login = await monitor.credentials.loginOf(topologyId, 'sentinel');
     await configureServers(engine, nodes, spec, login, operation, monitor.log);
-    operation.step(text('Checking that the topology is ready'));
+    operation.reportStep(text('Checking that the topology is ready'));
     assertChecksPassed(await runReadinessChecks(spec, nodes, VERIFICATION_TIMEOUT_MS, operation.signal));
   }
   await writeCompletionMarker(engine, topology.nodes.map(requireContainer));
-  await monitor.relist();
+  await monitor.relistTopologies();
 }
 
 /**
@@ -187,7 +189,7 @@ export async function finishInterruptedCreation(
  * @throws Failure with the checks that failed; Cancelled
  */
 export async function waitUntilTopologyVerified(
-  { monitor, operation }: Work<RedisServerAccess>,
+  { monitor, operation }: OperationScope<RedisServerAccess>,
   topologyId: string,
   timeoutMs: number,
   requiredNodes: 'all' | 'running' = 'all',
@@ -196,7 +198,7 @@ export async function waitUntilTopologyVerified(
   await waitUntil(
     text('waiting for {0} to be ready', name),
     async () => {
-      await monitor.relist();
+      await monitor.relistTopologies();
       const topology = requireTopologyExists(await monitor.queryNodes(topologyId));
       // The others may not have noticed yet that a master is gone.
       const outage = outageOf(topology);
@@ -213,10 +215,10 @@ export async function waitUntilTopologyVerified(
     },
     {
       signal: operation.signal,
-      step: operation.step,
+      reportStep: operation.reportStep,
       stepText: text('Waiting until {0} is ready', name),
       timeoutMs,
-      everyMs: 500,
+      pollIntervalMs: 500,
     },
   );
   // The cluster may have failed over meanwhile, or Docker may have restarted a node.

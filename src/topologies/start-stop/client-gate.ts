@@ -13,10 +13,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { readFreezeRecord, readNodeStartup } from '../newest-copy/read-member';
+import { readNodeStartup, readPausedContainerRecord } from '../newest-copy/read-member';
 import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { isServerRequestError } from '../nodes/server-errors';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { endContainerIsolation, isolateContainer } from './isolation';
 
 /** A cluster node hears of its successor with the first message from any other node. */
@@ -65,9 +65,9 @@ export class ClientWriteGate {
       engine,
       stoppedNodes.flatMap(({ container }) => container?.id ?? []),
     );
-    await settleAll(
+    await awaitAllThenThrow(
       this.nodes.map(async (node) => {
-        const record = await readFreezeRecord(engine, node);
+        const record = await readPausedContainerRecord(engine, node);
         if (record) this.#freezeRecords.set(node.id, record);
       }),
     );
@@ -78,7 +78,7 @@ export class ClientWriteGate {
   }
 
   /** Isolates a stopped node that would wrongly start as a master. Call it before the start. @throws Failure */
-  async isolate(node: NodeSnapshot): Promise<void> {
+  async isolateBeforeStart(node: NodeSnapshot): Promise<void> {
     const { monitor, topology } = this;
     const engine = await monitor.connect();
     if ((await isBuiltInEngine(engine)) && otherNodesInContainer(node, topology.nodes).length === 0)
@@ -90,11 +90,11 @@ export class ClientWriteGate {
   }
 
   /** Replaces the pause that a server has woken up with by one of ours. @throws NoRoute, NoReply */
-  async renewPause({ id }: NodeSnapshot): Promise<void> {
+  async renewWritePause({ id }: NodeSnapshot): Promise<void> {
     const record = this.#freezeRecords.get(id);
     if (!record) return;
     const connection = await this.monitor.connectionTo(id);
-    await connection.batch([
+    await connection.runAllSettled([
       ['CLIENT', 'KILL', 'ID', record.client],
       CLIENT_UNPAUSE_COMMAND,
       ...writePauseCommands('pause'),
@@ -102,22 +102,28 @@ export class ClientWriteGate {
   }
 
   /** Holds the writes of a replaced cluster master until it has made itself a replica. @throws Failure, Cancelled */
-  async waitUntilDemoted({ id, name }: NodeSnapshot, { signal, step }: OperationContext): Promise<void> {
+  async waitUntilDemoted(
+    { id, name }: NodeSnapshot,
+    { signal, reportStep: step }: OperationContext,
+  ): Promise<void> {
     const check = async (): Promise<true | ConditionNotMet> => {
       const connection = await this.monitor.connectionTo(id);
-      const [, reply] = await connection.batch([...writePauseCommands('pause'), ['INFO', 'replication']]);
+      const [, reply] = await connection.runAllSettled([
+        ...writePauseCommands('pause'),
+        ['INFO', 'replication'],
+      ]);
       return parseInfo(String(reply)).get('role') === 'slave' || new ConditionNotMet('role:master');
     };
     const stepText = text('Waiting for {0} to learn that it was replaced', name);
-    await waitUntil(stepText, check, { signal, step, timeoutMs: DEMOTION_TIMEOUT_MS });
+    await waitUntil(stepText, check, { signal, reportStep: step, timeoutMs: DEMOTION_TIMEOUT_MS });
   }
 
   /** Lets clients in. @throws Failure */
-  async open(node: NodeSnapshot): Promise<void> {
+  async admitClients(node: NodeSnapshot): Promise<void> {
     const { monitor } = this;
     if (this.#isolatedIds.delete(node.id)) {
       await endContainerIsolation(await monitor.connect(), [requireContainer(node).id]);
-      await monitor.relist();
+      await monitor.relistTopologies();
     }
     if (!this.#freezeRecords.delete(node.id)) return;
     const warnOnFailure = warnOnError(
@@ -130,7 +136,7 @@ export class ClientWriteGate {
 
   /** Runs at the end, whatever happened. @throws Failure */
   async end(): Promise<void> {
-    for (const node of this.nodes) if (this.#isolatedIds.has(node.id)) await this.open(node);
+    for (const node of this.nodes) if (this.#isolatedIds.has(node.id)) await this.admitClients(node);
     if (this.nodes.some(isPaused)) await removeStalePauseAndIsolationRecords(await this.monitor.connect());
   }
 }

@@ -12,9 +12,9 @@ import {
   streamPositionFromInfo,
 } from '../nodes/master-data';
 import { readNodeInfo } from '../nodes/node-state';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { isServerRequestError } from '../nodes/server-errors';
 import { shardOfNode } from '../nodes/shard-roles';
-import type { Task } from '../nodes/task';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
 
@@ -38,16 +38,16 @@ export class DataNotLoadedFailure extends Failure {}
  * @throws DataNotLoadedFailure, Failure, Cancelled
  */
 export async function verifyDataAfterRestart(
-  task: Task<RedisServerAccess>,
+  scope: TopologyOperationScope<RedisServerAccess>,
   node: NodeSnapshot,
   stateAtStop: MasterStateAtStop,
 ): Promise<Text | undefined> {
-  const { monitor } = task;
+  const { monitor } = scope;
   const uncheckedRemark = (why: string): Text =>
     text('{0} has restarted, but whether it has all of its data was not checked: {1}', node.name, why);
   try {
-    const info = await readInfoOnceLoaded(task, node);
-    const topology = await monitor.query(task.topology.id);
+    const info = await readInfoOnceLoaded(scope, node);
+    const topology = await monitor.queryNodesOrThrow(scope.topology.id);
     const shard = shardOfNode(topology, node.id);
     const syncedIds = stateAtStop.syncedReplicas.map(({ id }) => id);
     const successor =
@@ -80,14 +80,14 @@ export async function verifyDataAfterRestart(
 }
 
 function readInfoOnceLoaded(
-  { monitor, operation: { signal, step } }: Task<RedisServerAccess>,
+  { monitor, operation: { signal, reportStep: step } }: TopologyOperationScope<RedisServerAccess>,
   node: NodeSnapshot,
 ): Promise<InfoFields> {
   const check = async (): Promise<InfoFields | ConditionNotMet> => {
     const info = await readNodeInfo(monitor, node, 'all');
     return info.get('loading') === '1' ? new ConditionNotMet('loading:1') : info;
   };
-  const options = { signal, step, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 200 };
+  const options = { signal, reportStep: step, timeoutMs: DATA_LOAD_TIMEOUT_MS, pollIntervalMs: 200 };
   return waitUntil(text('{0} is loading its data', node.name), check, options);
 }
 

@@ -3,7 +3,7 @@
 import { myselfEntryOf, peersById } from '../../core/model/cluster-facts';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { isPausedOrCutOff, isRunningAndConnected } from '../../core/model/node-presence';
-import { FAILOVER_HOLD_VALUES } from '../../core/model/observed/hold';
+import { PROMOTION_BLOCK_VALUES } from '../../core/model/observed/promotion-block';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -11,18 +11,18 @@ import { findNodeAt, masterChosenBySentinels, masterOf, slotOwningMasters } from
 import type { TopologyReader } from '../../core/monitor/monitor-interfaces';
 import { waitWhile } from '../../core/wait';
 import { isFailoverBeforePromotion } from '../failover/sentinel-reset';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
-import type { Task } from '../nodes/task';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 
 /** Within this time, sentinels complete or abandon a failover that is in progress. */
 export const SENTINEL_FAILOVER_TIMEOUT_MS = 60_000;
 
 /** TILT mode may last for as long as the master is down. suspended-failover.ts cancels such a failover afterwards. */
-const hasSuspendedFailover = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' &&
-  answer.tilt &&
-  answer.views.some((view) => isFailoverBeforePromotion(view.failoverState));
+const hasSuspendedFailover = ({ pollResult }: NodeSnapshot): boolean =>
+  pollResult.kind === 'sentinel' &&
+  pollResult.isInTilt &&
+  pollResult.masterViews.some((view) => isFailoverBeforePromotion(view.failoverState));
 
 const findActivelyFailingOverSentinel = (currentTopology: TopologySnapshot): string | undefined =>
   findFailingOverSentinel({
@@ -53,13 +53,13 @@ const findDisagreeingSentinel = (
  * @throws Failure, Cancelled
  */
 export function waitForSentinelFailover(
-  task: Task<TopologyReader>,
+  scope: TopologyOperationScope<TopologyReader>,
   onMasterChosen?: () => Promise<unknown>,
 ): Promise<TopologySnapshot> {
-  const { signal, step } = task.operation;
+  const { signal, reportStep: step } = scope.operation;
   let masterChosenAt: number | undefined;
   const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
-    const currentTopology = await task.monitor.query(task.topology.id);
+    const currentTopology = await scope.monitor.queryNodesOrThrow(scope.topology.id);
     const master = masterChosenBySentinels(currentTopology);
     if (master && masterChosenAt === undefined) await onMasterChosen?.();
     masterChosenAt = master && (masterChosenAt ?? performance.now());
@@ -74,15 +74,15 @@ export function waitForSentinelFailover(
       ? currentTopology
       : new ConditionNotMet(`${failingOverSentinel} is failing over`);
   };
-  const options = { signal, step, timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS, everyMs: 200 };
+  const options = { signal, reportStep: step, timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS, pollIntervalMs: 200 };
   return waitUntil(text('Waiting for the sentinels to finish their failover'), check, options);
 }
 
 /** Whether sentinels could replace their master although they were told to wait, because it has been down for too long. */
-export const isMasterDownLongerThanHold = (topology: TopologySnapshot): boolean =>
+export const hasOutageOutlastedPromotionBlock = (topology: TopologySnapshot): boolean =>
   topology.nodes.some(hasSuspendedFailover) ||
   allSentinelViews(topology).some(
-    ({ view }) => (view.downForMs ?? 0) > Number(FAILOVER_HOLD_VALUES['down-after-milliseconds']) / 2,
+    ({ view }) => (view.downForMs ?? 0) > Number(PROMOTION_BLOCK_VALUES['down-after-milliseconds']) / 2,
   );
 
 /**
@@ -96,20 +96,20 @@ const ELECTION_TIMEOUT_MS = 4000;
  * @throws Failure, Cancelled
  */
 export async function waitForClusterElection(
-  task: Task<TopologyReader>,
+  scope: TopologyOperationScope<TopologyReader>,
   nodeIds: readonly string[],
 ): Promise<void> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const isElecting = (currentTopology: TopologySnapshot): boolean =>
     currentTopology.nodes.some(
       (node) =>
         nodeIds.includes(masterOf(node, currentTopology)?.id ?? '') &&
         isElectionCandidate(node, currentTopology),
     );
-  if (!isElecting(await monitor.query(topology.id))) return;
-  operation.step(text('Waiting for a replica to take over'));
-  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, everyMs: 100, signal: operation.signal };
-  await waitWhile(async () => isElecting(await monitor.query(topology.id)), pollOptions);
+  if (!isElecting(await monitor.queryNodesOrThrow(topology.id))) return;
+  operation.reportStep(text('Waiting for a replica to take over'));
+  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: 100, signal: operation.signal };
+  await waitWhile(async () => isElecting(await monitor.queryNodesOrThrow(topology.id)), pollOptions);
 }
 
 /**
@@ -128,7 +128,7 @@ export const replicasOfPausedOrCutOffMasters = (
 /** Whether a replica takes its missing master for failed, and enough masters are left to vote for it. */
 function isElectionCandidate(replica: NodeSnapshot, currentTopology: TopologySnapshot): boolean {
   const myselfEntry = myselfEntryOf(replica);
-  const view = replica.answer.kind === 'data' ? replica.answer.cluster : undefined;
+  const view = replica.pollResult.kind === 'data' ? replica.pollResult.cluster : undefined;
   const master = masterOf(replica, currentTopology);
   if (
     !myselfEntry ||

@@ -12,16 +12,16 @@ import { type Text, text } from '../../core/model/text';
 import { masterOf, rootMaster } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { backUpNode } from '../backup/create-backup';
-import { FOLLOW_NOBODY_COMMAND, replicaOfCommand, toNodeRef } from '../failover/failover-plan';
+import { REPLICAOF_PORT_ZERO_COMMAND, replicaOfCommand, toNodeRef } from '../failover/failover-plan';
 import { reconfigureStoppedAsReplicas } from '../failover/rejoin-as-replica';
 import { FailoverStepLog } from '../failover/switch-roles';
 import { hasBeenMaster, inspectNodeData, withInfoReply } from '../newest-copy/read-member';
-import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND, KILL_NORMAL_CLIENTS_COMMAND } from '../nodes/commands';
 import { readNodeInfo } from '../nodes/node-state';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { wrapServerError } from '../nodes/server-errors';
 import { readServerSettings } from '../nodes/server-settings';
-import type { Task } from '../nodes/task';
 import { WriteBlocks } from '../write-pause/write-blocks';
 import { masterRefForSentinels } from './roles-at-start';
 
@@ -34,7 +34,7 @@ export type AfterStartAction = readonly [nodeId: string, act: () => Promise<Text
 export const roleNotSetMessage = (name: string): Text =>
   text('{0} was started, but its role could not be set', name);
 
-interface FollowTask extends Task {
+interface FollowMasterScope extends TopologyOperationScope {
   readonly node: NodeSnapshot;
   /** For a node that is paused or cut off: the INFO reply by which its data was judged. */
   readonly infoAtPlanning?: InfoFields | undefined;
@@ -44,10 +44,10 @@ interface FollowTask extends Task {
 
 /** @returns no action if the node's configuration file now names the master @throws Failure */
 export async function prepareStartAsReplica(
-  task: FollowTask,
+  scope: FollowMasterScope,
   master: NodeSnapshot,
 ): Promise<AfterStartAction[]> {
-  const { monitor, topology, operation, node, infoAtPlanning, needsBackup = false } = task;
+  const { monitor, topology, operation, node, infoAtPlanning, needsBackup = false } = scope;
   // The files of discovered topologies are the user's.
   const savesRole = topology.origin === 'created';
   if (savesRole && !isPausedOrCutOff(node)) {
@@ -61,24 +61,24 @@ export async function prepareStartAsReplica(
     );
     if (unreconfiguredNodes.length === 0) return [];
   }
-  const masterRef = masterRefForSentinels(await monitor.query(topology.id), master);
+  const masterRef = masterRefForSentinels(await monitor.queryNodesOrThrow(topology.id), master);
   const demote = async (): Promise<Text | undefined> => {
     const connection = await monitor.connectionTo(node.id);
     // Unlike REPLICAOF, a pause is accepted while the server loads its data, so it then begins before the first write.
-    const [, reply] = await connection.batch([...writePauseCommands('pause'), ['INFO', 'all']]);
+    const [, reply] = await connection.runAllSettled([...writePauseCommands('pause'), ['INFO', 'all']]);
     await connection.run(['PING']);
     const info = parseInfo(String(reply));
     const hasNewWrites = infoAtPlanning
       ? dataFingerprint(info) !== dataFingerprint(infoAtPlanning)
       : !(typeof reply === 'string' && (isDataUnchangedSinceStart(info) || hasRunNoWrite(info)));
     const mayLoseWrites = needsBackup || (info.get('role') === 'master' && hasNewWrites);
-    await using writeBlocks = new WriteBlocks(task);
-    const remark = mayLoseWrites ? await backUpBeforeFollowing(task, master, writeBlocks) : undefined;
+    await using writeBlocks = new WriteBlocks(scope);
+    const remark = mayLoseWrites ? await backUpBeforeFollowing(scope, master, writeBlocks) : undefined;
     await copyMasterAuth(monitor, master, node);
     writeBlocks.assertNoBlockLapsed();
     await connection.run(replicaOfCommand(masterRef));
-    await connection.batch([
-      DROP_CLIENTS_COMMAND,
+    await connection.runAllSettled([
+      KILL_NORMAL_CLIENTS_COMMAND,
       CLIENT_UNPAUSE_COMMAND,
       ...(savesRole ? [CONFIG_REWRITE_COMMAND] : []),
     ]);
@@ -93,7 +93,7 @@ export async function prepareStartAsReplica(
  * @throws Failure
  */
 export async function demoteIfWronglyPromoted(
-  { monitor, topology, node }: FollowTask,
+  { monitor, topology, node }: FollowMasterScope,
   master: NodeSnapshot,
 ): Promise<void> {
   // Discovery takes a master that no sentinel knows for a topology of its own.
@@ -103,23 +103,26 @@ export async function demoteIfWronglyPromoted(
   if ((await readNodeInfo(monitor, wokenNode, 'replication')).get('role') !== 'master') return;
   const saveCommands = topology.origin === 'created' ? [CONFIG_REWRITE_COMMAND] : [];
   const connection = await monitor.connectionTo(wokenNode.id);
-  await connection.runAll([replicaOfCommand(masterRefForSentinels(topology, master)), ...saveCommands]);
+  await connection.runAllOrThrow([
+    replicaOfCommand(masterRefForSentinels(topology, master)),
+    ...saveCommands,
+  ]);
   await monitor.queryNodes(monitor.store.findNode(wokenNode.id)?.topology.id ?? topology.id);
-  await monitor.relist();
+  await monitor.relistTopologies();
 }
 
 /** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
 async function backUpBeforeFollowing(
-  task: FollowTask,
+  scope: FollowMasterScope,
   master: NodeSnapshot,
   writeBlocks: WriteBlocks,
 ): Promise<Text> {
-  const { monitor, topology, operation, node } = task;
+  const { monitor, topology, operation, node } = scope;
   const connection = await monitor.connectionTo(node.id);
-  await connection.run(FOLLOW_NOBODY_COMMAND);
-  await connection.batch([DROP_CLIENTS_COMMAND, CLIENT_UNPAUSE_COMMAND]);
+  await connection.run(REPLICAOF_PORT_ZERO_COMMAND);
+  await connection.runAllSettled([KILL_NORMAL_CLIENTS_COMMAND, CLIENT_UNPAUSE_COMMAND]);
   // With `replica-read-only no`, it would still take writes.
-  await writeBlocks.add(node);
+  await writeBlocks.blockWritesOn(node);
   const queriedNode = withInfoReply(node, await readNodeInfo(monitor, node, 'all'));
   const { name } = await backUpNode({ monitor, topology, operation }, queriedNode, {
     areWritesPaused: writeBlocks.has(node),
@@ -149,17 +152,17 @@ async function copyMasterAuth(
 }
 
 /** A replica that was absent during a failover still follows the old master, which is a replica itself now. @throws Failure */
-export async function redirectFromOldMaster({
+export async function repointReplicaToNewMaster({
   monitor,
   topology,
   operation,
   node,
-}: FollowTask): Promise<void> {
+}: FollowMasterScope): Promise<void> {
   const directMaster = masterOf(node, topology);
   const master = rootMaster(node, topology);
   if (!directMaster || !master || directMaster === master) return;
   if (!hasBeenMaster(await inspectNodeData(monitor, { node: directMaster, topology }))) return;
-  operation.step(text('{0} follows {1}', node.name, master.name));
+  operation.reportStep(text('{0} follows {1}', node.name, master.name));
   try {
     await copyMasterAuth(monitor, master, node);
     const connection = await monitor.connectionTo(node.id);

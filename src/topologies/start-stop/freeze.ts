@@ -4,7 +4,7 @@
  */
 
 import { pauseContainer } from '../../core/docker/containers/containers';
-import { lingeringTunnelScript, openExec } from '../../core/docker/exec/exec';
+import { openExecStream, tunnelScriptWithCloseDelay } from '../../core/docker/exec/exec';
 import {
   type PausedContainerRecord,
   writePauseOrIsolationRecord,
@@ -19,11 +19,11 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { NodeConnection } from '../../core/redis/connection';
 import { areWritesPaused } from '../../core/redis/queries/query-access';
 import { timeLimits } from '../../core/time-limits';
-import { hasAutomaticFailover } from '../holds/holds';
 import { shardsContainingNodes } from '../newest-copy/find-shards';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { isExpectedError } from '../nodes/server-errors';
+import { hasAutomaticFailover } from '../promotion-blocks/promotion-blocks';
 
 /** If the server is not frozen within this time, as when our process has died, its writes resume. */
 const FREEZE_TIMEOUT_MS = 2000;
@@ -70,24 +70,24 @@ export async function pauseWritesAndContainer(
   const target = monitor.targetTo(node.id);
   const hasPeers = (shardsContainingNodes(topology, [node.id])[0]?.nodes.length ?? 0) > 1;
   const isAloneInContainer = otherNodesInContainer(node, topology.nodes).length === 0;
-  if (!target || node.answer.kind !== 'data' || !hasPeers || !isAloneInContainer)
+  if (!target || node.pollResult.kind !== 'data' || !hasPeers || !isAloneInContainer)
     return pauseContainer(engine, container.id, signal);
 
   let execId = '';
-  const script = lingeringTunnelScript(
+  const script = tunnelScriptWithCloseDelay(
     node.port,
     serverHostInsideContainer(node.port, container) || undefined,
     LINGER_SECONDS,
   );
   const openLingeringTunnel = async () => {
-    const stream = await openExec(engine, container.id, ['sh', '-c', script]);
+    const stream = await openExecStream(engine, container.id, ['sh', '-c', script]);
     execId = stream.execId;
     return stream;
   };
   using connection = new NodeConnection({
     ...target,
-    address: undefined,
-    published: undefined,
+    containerAddress: undefined,
+    publishedAddress: undefined,
     openTunnel: openLingeringTunnel,
   });
   const writePause = await pauseWritesForFreeze(monitor, server, connection).catch(warnUnrecorded);
@@ -128,11 +128,14 @@ async function pauseWritesForFreeze(
     'pause',
     mayBeReplaced ? INDEFINITE_PAUSE_DURATION_MS : FREEZE_TIMEOUT_MS,
   );
-  const replies = connection.runAll([['CLIENT', 'ID'], ...commands, ['INFO', 'all']], FREEZE_TIMEOUT_MS);
+  const replies = connection.runAllOrThrow(
+    [['CLIENT', 'ID'], ...commands, ['INFO', 'all']],
+    FREEZE_TIMEOUT_MS,
+  );
   // Sent along with the pause, so that there is no moment at which only we could end that. A frozen server never replies.
   let hasResumed = false;
   if (mayBeReplaced)
-    connection.batch(RESUME_AFTER_WAKING_COMMANDS, 2 * FREEZE_TIMEOUT_MS).then(
+    connection.runAllSettled(RESUME_AFTER_WAKING_COMMANDS, 2 * FREEZE_TIMEOUT_MS).then(
       () => (hasResumed = true),
       (error: unknown) => monitor.log.debug(`${node.name} is frozen: ${errorMessage(error)}`),
     );

@@ -36,15 +36,18 @@ import type {
   ServerAndContainerAccess,
   TopologyReader,
 } from '../../core/monitor/monitor-interfaces';
-import { discardLeftoverSyncSnapshots } from '../data-files/discard-sync-snapshots';
-import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
+import { discardLeftoverSyncRdbs } from '../data-files/discard-sync-snapshots';
 import { nodeIdsInSameContainers, topologiesContainingNodes } from '../newest-copy/find-shards';
 import { readInfoBeforeStop, recordStopPosition } from '../newest-copy/record-stop';
 import { failureDetectionMs } from '../nodes/master-status';
 import type { NodeInTopology } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
-import type { Task, Work } from '../nodes/task';
 import { ConditionNotMet, forEachLimit, waitUntil } from '../nodes/wait';
+import {
+  releasePromotionBlocks,
+  releasePromotionBlocksAfterFailure,
+} from '../promotion-blocks/release-promotion-blocks';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmNodesStarted } from '../verify/node-states';
 import { WriteBlocks } from '../write-pause/write-blocks';
@@ -87,7 +90,7 @@ function describeCompletedNodes(
 
 /** Applies `action` to the containers of several nodes, once per container. Nodes that no longer exist are skipped. */
 async function forEachContainer(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   nodeIds: readonly string[],
   describeStep: (name: string) => Text,
   action: ContainerAction,
@@ -100,7 +103,7 @@ async function forEachContainer(
     await forEachLimit([...byContainer], concurrency, async ([containerId, node]) => {
       const isSharedContainer = nodes.some((other) => other !== node && other.container?.id === containerId);
       await operation.assertLockHeld?.();
-      operation.step(describeStep(isSharedContainer ? requireContainer(node).name : node.name));
+      operation.reportStep(describeStep(isSharedContainer ? requireContainer(node).name : node.name));
       await action(engine, containerId, operation.signal);
     });
   } finally {
@@ -116,23 +119,23 @@ async function forEachContainer(
  * @throws Failure, Cancelled
  */
 export async function startNodes(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   nodeIds: readonly string[],
   options: StartNodesOptions = {},
 ): Promise<readonly Remark[]> {
-  if (nodeIds.length > 0) await monitor.relist();
+  if (nodeIds.length > 0) await monitor.relistTopologies();
   const idsToStart = new Set(nodeIds);
   const rebuildMessages: Text[] = [];
   for (const topology of topologiesToRebuild(monitor, nodeIds)) {
     for (const { id } of nodesWithoutNetwork(topology)) idsToStart.add(id);
-    await stopAndRebuild({ monitor, topology, operation });
+    await stopAndRebuildTopology({ monitor, topology, operation });
     rebuildMessages.push(text('The missing parts of {0} were created again.', topology.name));
   }
   // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
   const stoppedIds = await findStoppedNodeIds(monitor, [...idsToStart], operation.signal);
   const startedIds: string[] = [];
   const start = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
-    await discardLeftoverSyncSnapshots(monitor, ids);
+    await discardLeftoverSyncRdbs(monitor, ids);
     await forEachContainer(
       { monitor, operation: innerOperation },
       ids,
@@ -171,7 +174,7 @@ export function topologiesToRebuild(
 ): TopologySnapshot[] {
   const isToStart = ({ id }: NodeSnapshot) => nodeIds.includes(id);
   return store.topologies.filter((topology) => {
-    const { nodes, missing, state } = topology;
+    const { nodes, missingParts: missing, state } = topology;
     if (!missing) return false;
     if (missing.nodes.some(isToStart)) return true;
     const isAnyMasterDown =
@@ -179,21 +182,26 @@ export function topologiesToRebuild(
       topologyStructure(topology).shards.some(({ master }) => !master);
     return (
       nodes.some(isToStart) &&
-      (missing.network || missing.holder || (isAnyMasterDown && state === 'complete'))
+      (missing.isNetworkMissing ||
+        missing.isNetworkHolderMissing ||
+        (isAnyMasterDown && state === 'complete'))
     );
   });
 }
 
-const nodesWithoutNetwork = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
-  missing?.network || missing?.holder ? nodes.filter(isRunningOrPaused) : [];
+const nodesWithoutNetwork = ({ missingParts: missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
+  missing?.isNetworkMissing || missing?.isNetworkHolderMissing ? nodes.filter(isRunningOrPaused) : [];
 
 /**
  * Creates what was removed from a topology. Nodes that run without their network are stopped first.
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, LossNotAcceptedFailure, Cancelled
  */
-export async function stopAndRebuild(task: Task<NodeProvisioner>, suggestedImage?: string): Promise<void> {
-  const { monitor, topology, operation } = task;
+export async function stopAndRebuildTopology(
+  topologyScope: TopologyOperationScope<NodeProvisioner>,
+  suggestedImage?: string,
+): Promise<void> {
+  const { monitor, topology, operation } = topologyScope;
   const disconnectedNodes = nodesWithoutNetwork(topology);
   const loss = joinTexts((await findLossesOfStop(monitor, disconnectedNodes)).warnings, '. ');
   const next = text(
@@ -203,8 +211,8 @@ export async function stopAndRebuild(task: Task<NodeProvisioner>, suggestedImage
   if (loss) assertLossAccepted(operation, [loss], next);
   if (disconnectedNodes.length > 0) await stopNodes({ monitor, operation }, idsOf(disconnectedNodes));
   // This needs their logs, which go with containers that are created again.
-  await discardLeftoverSyncSnapshots(monitor, idsOf(topology.nodes));
-  await rebuildTopology(task, suggestedImage);
+  await discardLeftoverSyncRdbs(monitor, idsOf(topology.nodes));
+  await rebuildTopology(topologyScope, suggestedImage);
 }
 
 /**
@@ -220,7 +228,7 @@ export async function findStoppedNodeIds(
 ): Promise<string[]> {
   const engine = await monitor.connect();
   const check = async () => {
-    await monitor.relist();
+    await monitor.relistTopologies();
     const runningNodes = existingNodesOf(monitor, nodeIds)
       .filter(hasContainer)
       .filter(({ container }) => container?.state === 'running');
@@ -233,7 +241,7 @@ export async function findStoppedNodeIds(
   return waitUntil(text('Checking which nodes are stopped'), check, {
     signal,
     timeoutMs: LISTING_TIMEOUT_MS,
-    everyMs: 200,
+    pollIntervalMs: 200,
   });
 }
 
@@ -254,27 +262,32 @@ const FAILOVER_TIMEOUT_MS = 60_000;
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function stopNodes(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   nodeIds: readonly string[],
   { lossAcceptedNodeIds = [] }: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
-  const work = { monitor, operation };
+  const scope = { monitor, operation };
   const allStoppingIds = nodeIdsInSameContainers(monitor, existingNodesOf(monitor, nodeIds));
   const topologyIds = topologiesContainingNodes(monitor, allStoppingIds).map(({ id }) => id);
   const remarks: Remark[] = [];
-  await using writeBlocks = new WriteBlocks(work);
+  await using writeBlocks = new WriteBlocks(scope);
   for (const id of topologyIds) {
     // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
-    await releaseHolds(work, id);
-    const topology = await monitor.query(id, { retry: true });
+    await releasePromotionBlocks(scope, id);
+    const topology = await monitor.queryNodesOrThrow(id, { retry: true });
     const servers = topology.nodes
       .filter((node) => allStoppingIds.includes(node.id))
       .map((node) => ({ node, topology }));
-    await assertStoppable(work, servers);
+    await assertStoppable(scope, servers);
     remarks.push(
-      ...(await prepareNodesForStop({ ...work, topology }, allStoppingIds, lossAcceptedNodeIds, writeBlocks)),
+      ...(await prepareNodesForStop(
+        { ...scope, topology },
+        allStoppingIds,
+        lossAcceptedNodeIds,
+        writeBlocks,
+      )),
     );
-    remarks.push(...(await finishOpenSlotsBeforeStop({ ...work, topology }, allStoppingIds)));
+    remarks.push(...(await finishOpenSlotsBeforeStop({ ...scope, topology }, allStoppingIds)));
   }
   const stopOrderOf = ({ container }: NodeSnapshot): number => {
     const roles = existingNodesOf(monitor, allStoppingIds).flatMap((n) =>
@@ -304,18 +317,18 @@ export async function stopNodes(
       const stop: ContainerAction = async (_, id) => {
         writeBlocks.assertNoBlockLapsed(idsOf(servers.map(({ node }) => node)));
         if (
-          await stopNodeContainerSafely(work, id, servers, { allStoppingIds, lossAcceptedNodeIds }, remarks)
+          await stopNodeContainerSafely(scope, id, servers, { allStoppingIds, lossAcceptedNodeIds }, remarks)
         )
           awaitsFailover = true;
         stoppedIds.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
       };
       const ids = idsOf(nodes.filter((node) => batch.includes(requireContainer(node).id)));
-      await forEachContainer(work, ids, describeStep, stop, MAX_CONCURRENT_STOPS);
+      await forEachContainer(scope, ids, describeStep, stop, MAX_CONCURRENT_STOPS);
     }
   } catch (error) {
     // The sentinels may still be waiting for a master that was stopped before the failure.
     if (!(error instanceof LockLostFailure))
-      for (const id of topologyIds) await releaseHoldsAfterFailure(work, id);
+      for (const id of topologyIds) await releasePromotionBlocksAfterFailure(scope, id);
     const completedChanges = describeCompletedNodes(monitor, stoppedIds, (names) =>
       text('Already stopped: {0}.', names),
     );
@@ -325,11 +338,11 @@ export async function stopNodes(
   await findStoppedNodeIds(monitor, allStoppingIds, NEVER_ABORTED);
   for (const topology of topologiesContainingNodes(monitor, allStoppingIds)) {
     await recordStoppedTopology(await monitor.connect(), topology);
-    if (awaitsFailover) operation.step(text('Waiting for a replica to take over'));
+    if (awaitsFailover) operation.reportStep(text('Waiting for a replica to take over'));
     const waitMs = awaitsFailover
       ? Math.min((failureDetectionMs(topology) ?? ELECTION_GRACE_MS) + ELECTION_GRACE_MS, FAILOVER_TIMEOUT_MS)
       : 0;
-    remarks.push(...(await releaseHolds(work, topology.id, { waitMs })));
+    remarks.push(...(await releasePromotionBlocks(scope, topology.id, { waitMs })));
     if (!sharesNetworkNamespace(topology.spec)) continue;
     await operation.assertLockHeld?.();
     await stopIdleNetworkHolder(await monitor.connect(), topology.id);
@@ -368,11 +381,11 @@ export async function describeAutoRemovedContainers(
  * @throws Failure, also if the engine would delete one of the containers when it stops; Cancelled
  */
 export async function restartNodes(
-  { monitor, operation }: Work<NodeProvisioner>,
+  { monitor, operation }: OperationScope<NodeProvisioner>,
   nodeIds: readonly string[],
   { lossAcceptedNodeIds = [], isDrillFault }: StopNodesOptions & Pick<StartNodesOptions, 'isDrillFault'> = {},
 ): Promise<readonly Remark[]> {
-  const work = { monitor, operation };
+  const scope = { monitor, operation };
   const engine = await monitor.connect();
   for (const { container } of existingNodesOf(monitor, nodeIds).filter(hasContainer))
     assertNotAutoRemoved(await inspectContainer(engine, container.id, operation.signal));
@@ -383,11 +396,11 @@ export async function restartNodes(
   const remarks: Remark[] = [];
   const describeStep = (name: string) => text('Restarting {0}, which may save its data first', name);
   // A drill measures how the servers recover.
-  const rejoinWaiter = await createReplicaRejoinWaiter(work, isDrillFault ? [] : nodeIds);
+  const rejoinWaiter = await createReplicaRejoinWaiter(scope, isDrillFault ? [] : nodeIds);
   const restart = async (id: string): Promise<void> => {
-    await rejoinWaiter.beforeRestart(id);
-    await using writeBlocks = new WriteBlocks(work);
-    remarks.push(...(await prepareNodeForRestart(work, id, lossAcceptedNodeIds.includes(id), writeBlocks)));
+    await rejoinWaiter.waitBeforeRestart(id);
+    await using writeBlocks = new WriteBlocks(scope);
+    remarks.push(...(await prepareNodeForRestart(scope, id, lossAcceptedNodeIds.includes(id), writeBlocks)));
     // A stopped node is only started, which can still be refused.
     const isPartOfRestart = existingNodesOf(monitor, [id]).some(isRunningOrPaused);
     const start = async (): Promise<void> => {
@@ -409,9 +422,9 @@ export async function restartNodes(
       lossAcceptedNodeIds,
       isDrillFault,
     };
-    await forEachContainer(work, [id], describeStep, async (_, containerId) => {
+    await forEachContainer(scope, [id], describeStep, async (_, containerId) => {
       const servers = await queryNodesInContainers(monitor, [containerId]);
-      await stopNodeContainerSafely(work, containerId, servers, policy, remarks, start);
+      await stopNodeContainerSafely(scope, containerId, servers, policy, remarks, start);
     });
   };
   const restartedIds: string[] = [];
@@ -420,7 +433,7 @@ export async function restartNodes(
       await restart(id);
       restartedIds.push(id);
     }
-    await rejoinWaiter.afterRestarts();
+    await rejoinWaiter.waitAfterRestarts();
   } catch (error) {
     const completedChanges = describeCompletedNodes(monitor, restartedIds, (names) =>
       text('Already restarted: {0}.', names),
@@ -441,7 +454,7 @@ export interface PauseNodesOptions {
 
 /** Freezes the nodes: their connections stay open but silent. @throws Failure, Cancelled */
 export async function pauseNodes(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   nodeIds: readonly string[],
   { idsWithoutWritePause = [] }: PauseNodesOptions = {},
 ): Promise<readonly Remark[]> {
@@ -464,7 +477,7 @@ const findNodeInContainer = (
 
 /** A master that was replaced meanwhile comes back as a replica. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export function unpauseNodes(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   nodeIds: readonly string[],
 ): Promise<readonly Remark[]> {
   const unpausedIds: string[] = [];
@@ -498,20 +511,20 @@ export function unpauseNodes(
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export function reconnectNode(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   node: NodeSnapshot,
   connect: () => Promise<unknown>,
 ): Promise<readonly Remark[]> {
   return startNodesSafely({ monitor, operation }, [node.id], async () => {
     await endContainerIsolation(await monitor.connect(), [requireContainer(node).id]);
     await connect();
-    await monitor.relist();
+    await monitor.relistTopologies();
   });
 }
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
 export function killNodes(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   nodeIds: readonly string[],
 ): Promise<readonly Remark[]> {
   const kill: ContainerAction = async (engine, id, signal) => {

@@ -1,5 +1,5 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
+import { writeShutdownRecord } from '../../core/docker/records/shutdown-records';
 import { warnOnError } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { isRunningOrPaused } from '../../core/model/node-presence';
@@ -15,25 +15,25 @@ import { ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { replicaOfCommand } from '../failover/failover-plan';
 import { refWithMasterAddress } from '../failover/master-address';
-import {
-  hasAutomaticFailover,
-  holdReplicaFromPromotion,
-  postponeSentinelFailover,
-  SENTINEL_NOTICE_DELAY_MS,
-} from '../holds/holds';
 import { type ShardActionPlan, shardStepsOfKind } from '../newest-copy/decision';
 import { shardsContainingNodes } from '../newest-copy/find-shards';
 import { readNodeStartup } from '../newest-copy/read-member';
 import { recordDataLossConsent } from '../newest-copy/record-stop';
 import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
-import { DROP_CLIENTS_COMMAND } from '../nodes/commands';
+import { KILL_NORMAL_CLIENTS_COMMAND } from '../nodes/commands';
 import { hasAofWriteError, streamPositionFromInfo } from '../nodes/master-data';
 import { failureDetectionMs, replicaKnowsOpenSlots } from '../nodes/master-status';
+import type { OperationScope } from '../nodes/operation-scope';
 import { WRITE_PAUSE_DURATION_MS } from '../nodes/pause-commands';
 import { rethrowAsFailure } from '../nodes/server-errors';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
-import type { Work } from '../nodes/task';
-import { ConditionNotMet, settleAll, waitUntil, waitWithProgress } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil, waitWithProgress } from '../nodes/wait';
+import {
+  blockPromotion,
+  hasAutomaticFailover,
+  postponeSentinelFailover,
+  SENTINEL_INFO_REFRESH_WAIT_MS,
+} from '../promotion-blocks/promotion-blocks';
 import type { MasterStateAtStop } from './confirm-data';
 import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
 import { StoppingServer } from './stopping-server';
@@ -55,7 +55,7 @@ export class MasterStopGuard {
   readonly #server: StoppingServer;
   readonly #replicas: readonly NodeSnapshot[];
   /** Ids of the replicas that cannot be promoted. */
-  readonly #heldIds = new Set<string>();
+  readonly #promotionBlockedIds = new Set<string>();
   readonly #analyzer: ShardAnalyzer;
   #keepsDataAfterStop = false;
   #isFailoverPostponed = false;
@@ -68,14 +68,16 @@ export class MasterStopGuard {
   #savedOffset: string | undefined;
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     readonly topology: TopologySnapshot,
     readonly node: NodeSnapshot,
     private readonly policy: ServerStopPolicy,
   ) {
-    const { monitor, operation } = work;
+    const { monitor, operation } = scope;
     this.#server = new StoppingServer(monitor, node, policy.savesBeforeStop === true);
-    const [shard = { nodes: [node], namedMasterId: undefined }] = shardsContainingNodes(topology, [node.id]);
+    const [shard = { nodes: [node], reportedMasterId: undefined }] = shardsContainingNodes(topology, [
+      node.id,
+    ]);
     this.#analyzer = new ShardAnalyzer(monitor, topology, shard, operation);
     this.#replicas = shard.nodes.filter((one) => observedRole(one) !== 'master');
   }
@@ -87,7 +89,7 @@ export class MasterStopGuard {
 
   /** Whether a replica is held back while another one is going to take over. */
   get awaitsFailover(): boolean {
-    return this.#heldIds.size > 0 && this.#safeSuccessors().length > 0;
+    return this.#promotionBlockedIds.size > 0 && this.#safeSuccessors().length > 0;
   }
 
   /** For a master that stays down: says so if no failover will follow although it has replicas. */
@@ -107,10 +109,10 @@ export class MasterStopGuard {
    * @throws Failure, Cancelled
    */
   async prepare(): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const { topology, node, policy } = this;
     this.#keepsDataAfterStop = policy.savesBeforeStop || (await this.#analyzer.keepsDataAfterStop(node));
-    const info = await this.#server.info();
+    const info = await this.#server.readInfo();
     // If this process died, impatient sentinels would replace the paused master, which would then accept writes again.
     const hasShortDownAfter =
       (failureDetectionMs(topology) ?? Number.POSITIVE_INFINITY) < MIN_SAFE_DOWN_AFTER_MS;
@@ -121,10 +123,10 @@ export class MasterStopGuard {
         (await postponeSentinelFailover(monitor, topology)) && policy.isPartOfRestart;
     }
     // Sentinels take a paused master for down, so the first round comes before the pause.
-    await this.#holdLaggingReplicas(SHORT_CATCH_UP_TIMEOUT_MS, false);
+    await this.#blockLaggingReplicaPromotion(SHORT_CATCH_UP_TIMEOUT_MS, false);
     for (;;) {
       await this.#pauseWrites();
-      if (!(await this.#holdLaggingReplicas(PAUSED_CATCH_UP_TIMEOUT_MS, true))) break;
+      if (!(await this.#blockLaggingReplicaPromotion(PAUSED_CATCH_UP_TIMEOUT_MS, true))) break;
     }
     if (info.get('aof_enabled') === '1' && !hasAofWriteError(info))
       await this.#server.rewriteAofIfUnloadable();
@@ -134,11 +136,11 @@ export class MasterStopGuard {
   /** The last step before the master is stopped. @throws Failure, Cancelled */
   async beforeStop(): Promise<void> {
     const wereWritesPaused = this.#server.areWritesPaused;
-    let info = await this.#server.info();
+    let info = await this.#server.readInfo();
     // If this process stood still, the pause may have expired.
     if (this.policy.savesBeforeStop && info.get('rdb_changes_since_last_save') !== '0') {
       await this.#save();
-      info = await this.#server.info();
+      info = await this.#server.readInfo();
     }
     await this.#refuseLossOfMemory(info, wereWritesPaused);
     await this.#writeStopRecord(info);
@@ -161,10 +163,12 @@ export class MasterStopGuard {
   }
 
   /** For a master that was not stopped after all. If it has been replaced meanwhile, it must accept no more writes. */
-  async resume(): Promise<void> {
-    const warnUnknown = warnOnError(this.work.monitor.log, `the successor of ${this.node.name}`);
+  async resumeWritesUnlessReplaced(): Promise<void> {
+    const warnUnknown = warnOnError(this.scope.monitor.log, `the successor of ${this.node.name}`);
     const successor = await this.#waitForSuccessor().catch(warnUnknown);
-    await this.#server.resumeWrites(successor ? [replicaOfCommand(successor), DROP_CLIENTS_COMMAND] : []);
+    await this.#server.resumeWrites(
+      successor ? [replicaOfCommand(successor), KILL_NORMAL_CLIENTS_COMMAND] : [],
+    );
     this.#server.close();
   }
 
@@ -174,11 +178,11 @@ export class MasterStopGuard {
   }
 
   async #waitForSuccessor(): Promise<NodeRef | undefined> {
-    const { monitor } = this.work;
+    const { monitor } = this.scope;
     const { topology, node } = this;
     if (topology.shape !== 'sentinel' || !this.#server.areWritesPaused) return undefined;
     const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
-      const currentTopology = await monitor.query(topology.id);
+      const currentTopology = await monitor.queryNodesOrThrow(topology.id);
       const isSuccessorChosen = (masterChosenBySentinels(currentTopology)?.id ?? node.id) !== node.id;
       const failingOverSentinel = isSuccessorChosen ? undefined : findFailingOverSentinel(currentTopology);
       return failingOverSentinel === undefined
@@ -187,9 +191,9 @@ export class MasterStopGuard {
     };
     const options = {
       signal: NEVER_ABORTED,
-      step: this.work.operation.step,
+      reportStep: this.scope.operation.reportStep,
       timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
-      everyMs: 200,
+      pollIntervalMs: 200,
     };
     const latestTopology = await waitUntil(
       text('Waiting for the sentinels to finish their failover'),
@@ -216,8 +220,8 @@ export class MasterStopGuard {
   }
 
   /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
-  async #holdLaggingReplicas(waitMs: number, areWritesPaused: boolean): Promise<boolean> {
-    const { operation } = this.work;
+  async #blockLaggingReplicaPromotion(waitMs: number, areWritesPaused: boolean): Promise<boolean> {
+    const { operation } = this.scope;
     const { topology, node, policy } = this;
     await this.#updatePlan(waitMs, areWritesPaused);
     const needsSyncedReplica = !policy.isPartOfRestart && this.#nodesWithStep('trust').length === 0;
@@ -226,13 +230,15 @@ export class MasterStopGuard {
       !areWritesPaused &&
       this.#replicas.some((one) => this.#staysUp(one) && isRunningOrPaused(one))
     ) {
-      operation.step(text('Waiting for a replica of {0} to catch up', node.name));
+      operation.reportStep(text('Waiting for a replica of {0} to catch up', node.name));
       await this.#updatePlan(LONG_CATCH_UP_TIMEOUT_MS, false);
     }
-    const replicasToHold = this.#nodesWithStep('hold').filter(({ id }) => !this.#heldIds.has(id));
-    if (replicasToHold.length === 0) return false;
+    const replicasToBlock = this.#nodesWithStep('hold').filter(
+      ({ id }) => !this.#promotionBlockedIds.has(id),
+    );
+    if (replicasToBlock.length === 0) return false;
     await operation.assertLockHeld?.();
-    const losses = await settleAll(replicasToHold.map((replica) => this.#holdReplica(replica)));
+    const losses = await awaitAllThenThrow(replicasToBlock.map((replica) => this.#blockPromotionOf(replica)));
     assertLossAccepted(
       operation,
       losses.flat(),
@@ -240,14 +246,14 @@ export class MasterStopGuard {
     );
     if (topology.shape !== 'sentinel' || this.#isFailoverPostponed) return false;
     await this.#server.resumeWrites();
-    await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
+    await cancelableDelay(SENTINEL_INFO_REFRESH_WAIT_MS, operation.signal);
     return true;
   }
 
   async #updatePlan(catchUpTimeoutMs: number, areWritesPaused: boolean): Promise<void> {
     const { allStoppingIds: nodes = [this.node.id], isPartOfRestart, savesBeforeStop } = this.policy;
-    const acceptsLoss = this.work.operation.acceptLoss === true;
-    const action = { kind: 'stop', nodes, comesBack: isPartOfRestart, acceptsLoss } as const;
+    const acceptsLoss = this.scope.operation.acceptLoss === true;
+    const action = { kind: 'stop', nodes, isPartOfRestart, acceptsLoss } as const;
     const options = { catchUpTimeoutMs, savesBeforeStop, readsInfoOnly: areWritesPaused };
     this.#plan = await this.#analyzer.plan(action, options).finally(() => this.#analyzer.close());
   }
@@ -257,12 +263,12 @@ export class MasterStopGuard {
   }
 
   /** @returns the loss that is possible if the replica cannot be held */
-  async #holdReplica(replica: NodeSnapshot): Promise<Text[]> {
-    const { monitor, operation } = this.work;
+  async #blockPromotionOf(replica: NodeSnapshot): Promise<Text[]> {
+    const { monitor, operation } = this.scope;
     const { topology, node } = this;
-    this.#heldIds.add(replica.id);
-    operation.step(text('Holding back {0}, which lacks data that its master has', replica.name));
-    const obstacle = await holdReplicaFromPromotion(monitor, topology, replica);
+    this.#promotionBlockedIds.add(replica.id);
+    operation.reportStep(text('Holding back {0}, which lacks data that its master has', replica.name));
+    const obstacle = await blockPromotion(monitor, topology, replica);
     if (obstacle === undefined || this.#isFailoverPostponed || !this.#staysUp(replica)) return [];
     return [
       text(
@@ -276,23 +282,23 @@ export class MasterStopGuard {
 
   /** A server that may not be paused still waits for its replicas when it shuts down, from Redis 7 on. */
   async #pauseWrites(): Promise<void> {
-    await this.#server.pause().catch((error: unknown) => {
+    await this.#server.pauseWrites().catch((error: unknown) => {
       if (this.policy.savesBeforeStop || !(error instanceof ServerError)) throw error;
-      this.work.monitor.log.warn(`${this.node.name} is stopped without a pause of writes: ${error.message}`);
+      this.scope.monitor.log.warn(`${this.node.name} is stopped without a pause of writes: ${error.message}`);
     });
   }
 
   async #save(): Promise<void> {
-    this.#savedOffset = (await this.#server.info()).get('master_repl_offset');
+    this.#savedOffset = (await this.#server.readInfo()).get('master_repl_offset');
     const stepText = text('{0} is saving its data', this.node.name);
-    return waitWithProgress(this.work.operation.step, stepText, () => this.#server.save()).catch(
+    return waitWithProgress(this.scope.operation.reportStep, stepText, () => this.#server.saveRdb()).catch(
       rethrowAsFailure(text('{0} could not save its data', this.node.name)),
     );
   }
 
   /** Checked while writes are paused, because a client may have written since the user was asked. */
   async #refuseLossOfMemory(info: InfoFields, wereWritesPaused: boolean): Promise<void> {
-    const { operation } = this.work;
+    const { operation } = this.scope;
     const { node, policy } = this;
     const keys = keyCountIn(info);
     if (this.#keepsDataAfterStop || policy.lossAcceptedNodeIds?.includes(node.id)) return;
@@ -312,7 +318,7 @@ export class MasterStopGuard {
 
   /** Records the facts that neither the master's files nor its log will show. */
   async #writeStopRecord(info: InfoFields): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const { topology, node } = this;
     const lossAcceptedNodes = this.#nodesWithStep('giveUp');
     for (const lossAcceptedNode of lossAcceptedNodes)
@@ -334,7 +340,7 @@ export class MasterStopGuard {
     if (laggingReplicas.length === 0 && !isUnsaved && !(await this.#startsAsReplica())) return;
     const engine = await monitor.connect();
     const { State } = await inspectContainer(engine, requireContainer(node).id, operation.signal);
-    await writeTakeDownRecord(engine, topology, {
+    await writeShutdownRecord(engine, topology, {
       kind: 'stop',
       topology: topology.id,
       node: node.id,
@@ -351,7 +357,7 @@ export class MasterStopGuard {
   async #startsAsReplica(): Promise<boolean> {
     const { origin, shape } = this.topology;
     if (origin === 'created' || shape === 'cluster' || !this.#keepsDataAfterStop) return false;
-    return (await readNodeStartup(this.work.monitor, this.node)).likelyReplicaOf !== undefined;
+    return (await readNodeStartup(this.scope.monitor, this.node)).likelyReplicaOf !== undefined;
   }
 }
 

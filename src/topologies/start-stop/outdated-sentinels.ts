@@ -9,11 +9,11 @@ import {
   readSentinelPauses,
   removeSentinelPause,
   writeSentinelPause,
-} from '../../core/docker/records/take-down-records';
+} from '../../core/docker/records/shutdown-records';
 import { errorMessage, Failure, withAdvice } from '../../core/model/failure';
 import { joinFirstThreeNames } from '../../core/model/node-names';
 import { isRunningOrPaused } from '../../core/model/node-presence';
-import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
+import type { PausedSentinelsRecord } from '../../core/model/observed/sentinel-pause';
 import { LockLostFailure } from '../../core/model/operation-context';
 import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -34,19 +34,21 @@ import { backUpOverwrittenNodes } from '../failover/back-up-overwritten';
 import { replicaOfCommand, toNodeRef } from '../failover/failover-plan';
 import { refWithMasterAddress } from '../failover/master-address';
 import { redirectSentinels, sentinelsDisagreeRemark } from '../failover/sentinel-failover';
-import { DROP_CLIENTS_COMMAND } from '../nodes/commands';
+import { KILL_NORMAL_CLIENTS_COMMAND } from '../nodes/commands';
 import { createFailoverNodeResolver } from '../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError, wrapServerError } from '../nodes/server-errors';
-import type { Task, Work } from '../nodes/task';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
 
 /** A DNS lookup that hangs ends within this time. */
 const SENTINEL_REPLY_TIMEOUT_MS = 30_000;
 
 const runningSentinels = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended, container }) => intended === 'sentinel' && container?.state === 'running');
+  nodes.filter(
+    ({ intendedRole: intended, container }) => intended === 'sentinel' && container?.state === 'running',
+  );
 
 const sentinelsNotReportingMaster = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot[] =>
   runningSentinels(topology).filter(
@@ -65,31 +67,31 @@ const sentinelsNotReportingMaster = (master: NodeSnapshot, topology: TopologySna
  * @throws Failure; what `start` throws
  */
 export async function withOutdatedSentinelsPaused(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   topologyId: string,
   master: NodeSnapshot,
   start: () => Promise<void>,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const topology = await monitor.query(topologyId);
+  const topology = await monitor.queryNodesOrThrow(topologyId);
   const pausableSentinels = sentinelsNotReportingMaster(master, topology).filter(
     (node) => otherNodesInContainer(node, topology.nodes).length === 0,
   );
   if (pausableSentinels.length === 0) return start();
   const { Id, State } = await inspectContainer(engine, requireContainer(master).id);
-  const pause: SentinelPause = {
+  const pause: PausedSentinelsRecord = {
     kind: 'pause',
     sentinels: pausableSentinels.map((node) => requireContainer(node).id),
     master: Id,
     masterStartedAt: State.StartedAt,
     stopped: topology.nodes
-      .filter((node) => node.intended !== 'sentinel' && !isRunningOrPaused(node))
+      .filter((node) => node.intendedRole !== 'sentinel' && !isRunningOrPaused(node))
       .flatMap(({ container }) => container?.id ?? []),
   };
   await writeSentinelPause(engine, topology, pause);
   const pausedIds: string[] = [];
   const endPause = async (): Promise<void> => {
-    await settleAll(pausedIds.map((id) => unpauseContainer(engine, id)));
+    await awaitAllThenThrow(pausedIds.map((id) => unpauseContainer(engine, id)));
     await removeSentinelPause(engine, pause);
   };
   try {
@@ -102,7 +104,10 @@ export async function withOutdatedSentinelsPaused(
     await start();
   } catch (error) {
     if (error instanceof LockLostFailure) throw error;
-    const currentTopology = await monitor.query(topologyId, { relist: true, retry: true });
+    const currentTopology = await monitor.queryNodesOrThrow(topologyId, {
+      relistTopologies: true,
+      retry: true,
+    });
     const competingMasters = await findRestartedMasters(engine, currentTopology, pause);
     if (competingMasters.length > 0)
       throw error instanceof Failure
@@ -125,7 +130,7 @@ const stopCompetingMastersAdvice = (competingMasters: readonly NodeSnapshot[]): 
 async function findRestartedMasters(
   engine: Engine,
   { nodes }: TopologySnapshot,
-  { stopped }: SentinelPause,
+  { stopped }: PausedSentinelsRecord,
 ): Promise<NodeSnapshot[]> {
   const restartedNodes: NodeSnapshot[] = [];
   for (const node of nodes) {
@@ -137,12 +142,18 @@ async function findRestartedMasters(
 }
 
 /** @returns a remark if some sentinels still name another master @throws Cancelled, LockLostFailure */
-export async function informSentinelsOfMaster(task: Task, master: NodeSnapshot): Promise<Text | undefined> {
-  const { monitor, operation } = task;
+export async function informSentinelsOfMaster(
+  scope: TopologyOperationScope,
+  master: NodeSnapshot,
+): Promise<Text | undefined> {
+  const { monitor, operation } = scope;
   const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
-    const currentTopology = await monitor.query(task.topology.id, { relist: true, retry: true });
+    const currentTopology = await monitor.queryNodesOrThrow(scope.topology.id, {
+      relistTopologies: true,
+      retry: true,
+    });
     const unresponsiveSentinel = runningSentinels(currentTopology).find(
-      ({ answer }) => answer.kind !== 'sentinel',
+      ({ pollResult }) => pollResult.kind !== 'sentinel',
     );
     return unresponsiveSentinel
       ? new ConditionNotMet(`${unresponsiveSentinel.name} does not answer`)
@@ -151,17 +162,17 @@ export async function informSentinelsOfMaster(task: Task, master: NodeSnapshot):
   try {
     const options = {
       signal: operation.signal,
-      step: operation.step,
+      reportStep: operation.reportStep,
       timeoutMs: SENTINEL_REPLY_TIMEOUT_MS,
-      everyMs: 200,
+      pollIntervalMs: 200,
     };
     const topology = await waitUntil(text('Waiting for the sentinels to respond'), check, options);
     if (sentinelsNotReportingMaster(master, topology).length === 0) return undefined;
-    operation.step(text('Telling the sentinels that {0} is master', master.name));
-    const failoverNodeOf = await createFailoverNodeResolver({ ...task, topology });
+    operation.reportStep(text('Telling the sentinels that {0} is master', master.name));
+    const failoverNodeOf = await createFailoverNodeResolver({ ...scope, topology });
     const sentinels = runningSentinels(topology).map((node) => failoverNodeOf(toNodeRef(node)));
     const newMaster = failoverNodeOf(refWithMasterAddress(topology, findNodeByName(topology, master.id)));
-    const { outcome, evidence } = await redirectSentinels({ ...task, topology }, sentinels, newMaster);
+    const { outcome, evidence } = await redirectSentinels({ ...scope, topology }, sentinels, newMaster);
     return outcome === 'passed' ? undefined : sentinelsDisagreeRemark(master, evidence.join('; '));
   } catch (error) {
     if (error instanceof LockLostFailure || !isExpectedError(error)) throw error;
@@ -177,7 +188,7 @@ export async function informSentinelsOfMaster(task: Task, master: NodeSnapshot):
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function resumePausedSentinels(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   topologyId: string,
   wakingNodeIds: readonly string[] = [],
 ): Promise<Remark[]> {
@@ -190,13 +201,16 @@ export async function resumePausedSentinels(
 }
 
 async function endSentinelPause(
-  task: Task,
-  pause: SentinelPause,
+  scope: TopologyOperationScope,
+  pause: PausedSentinelsRecord,
   wakingNodeIds: readonly string[],
 ): Promise<Remark[]> {
-  const { monitor, operation } = task;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  const topology = await monitor.query(task.topology.id, { relist: true, retry: true });
+  const topology = await monitor.queryNodesOrThrow(scope.topology.id, {
+    relistTopologies: true,
+    retry: true,
+  });
   const pausedSentinels = topology.nodes.filter(
     ({ container }) => container?.state === 'paused' && pause.sentinels.includes(container.id),
   );
@@ -214,7 +228,7 @@ async function endSentinelPause(
   );
   const backupRemarks: Text[] = [];
   if (competingMasters.length > 0 && master && (await mayDemote(monitor, master, competingMasters, pause)))
-    backupRemarks.push(...(await demoteCompetingMasters({ ...task, topology }, competingMasters, master)));
+    backupRemarks.push(...(await demoteCompetingMasters({ ...scope, topology }, competingMasters, master)));
   else if (competingMasters.length > 0) {
     const loss = text(
       '{0} may take {1} for the master, and would then make the other nodes copy its older data.',
@@ -228,12 +242,14 @@ async function endSentinelPause(
   }
   for (const sentinel of pausedSentinels) {
     await operation.assertLockHeld?.();
-    operation.step(text('Unpausing {0}', sentinel.name));
+    operation.reportStep(text('Unpausing {0}', sentinel.name));
     await unpauseContainer(engine, requireContainer(sentinel).id);
   }
   await removeSentinelPause(engine, pause);
-  const soleMaster = onlyMaster(await monitor.query(topology.id, { relist: true, retry: true }));
-  const disagreementRemark = soleMaster && (await informSentinelsOfMaster(task, soleMaster));
+  const soleMaster = onlyMaster(
+    await monitor.queryNodesOrThrow(topology.id, { relistTopologies: true, retry: true }),
+  );
+  const disagreementRemark = soleMaster && (await informSentinelsOfMaster(scope, soleMaster));
   const resumedRemark = text(
     'Unpaused {0}, which an interrupted operation had left paused.',
     joinFirstThreeNames(pausedSentinels),
@@ -250,7 +266,7 @@ async function mayDemote(
   monitor: ServerAndContainerAccess,
   master: NodeSnapshot,
   competingMasters: readonly NodeSnapshot[],
-  { masterStartedAt }: SentinelPause,
+  { masterStartedAt }: PausedSentinelsRecord,
 ): Promise<boolean> {
   if (![master, ...competingMasters].every((node) => observedRole(node) === 'master')) return false;
   const { State } = await inspectContainer(await monitor.connect(), requireContainer(master).id);
@@ -262,21 +278,25 @@ async function mayDemote(
  * @returns a remark about each backup
  */
 async function demoteCompetingMasters(
-  task: Task,
+  scope: TopologyOperationScope,
   competingMasters: readonly NodeSnapshot[],
   master: NodeSnapshot,
 ): Promise<Text[]> {
-  const { monitor, topology, operation } = task;
-  const overwrites = competingMasters.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
-  await using writeBlocks = new WriteBlocks(task);
-  const remarks = await backUpOverwrittenNodes(task, overwrites, writeBlocks);
+  const { monitor, topology, operation } = scope;
+  const overwrites = competingMasters.map(({ id }) => ({
+    node: id,
+    sourceNodeId: master.id,
+    needsConsent: false,
+  }));
+  await using writeBlocks = new WriteBlocks(scope);
+  const remarks = await backUpOverwrittenNodes(scope, overwrites, writeBlocks);
   for (const { id, name } of competingMasters) {
     await operation.assertLockHeld?.();
     writeBlocks.assertNoBlockLapsed();
     try {
       const connection = await monitor.connectionTo(id);
       await connection.run(replicaOfCommand(refWithMasterAddress(topology, master)));
-      await connection.batch([DROP_CLIENTS_COMMAND]);
+      await connection.runAllSettled([KILL_NORMAL_CLIENTS_COMMAND]);
     } catch (error) {
       throw wrapServerError(text('{0} was started, but its role could not be set', name), error);
     }

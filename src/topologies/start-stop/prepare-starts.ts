@@ -10,9 +10,9 @@ import { type ShardActionPlan, type ShardStartAction, shardStepsOfKind } from '.
 import { describeShardLoss } from '../newest-copy/describe-loss';
 import { findShards } from '../newest-copy/find-shards';
 import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 export interface StartNodesOptions extends Pick<ShardStartAction, 'afterPartition'> {
   /** Whether the start is the second half of a restart. */
@@ -32,7 +32,7 @@ const NODES_READY_TIMEOUT_MS = 60_000;
 
 /** Plans the start of nodes for each shard that it affects. It changes nothing. @throws Failure, Cancelled */
 export async function planShardStarts(
-  { monitor, topology, operation }: Task,
+  { monitor, topology, operation }: TopologyOperationScope,
   nodeIds: readonly string[],
   { isPartOfRestart = false, isDrillFault, unsavedNodeIds, afterPartition }: StartNodesOptions = {},
 ): Promise<ShardStartPlan[]> {
@@ -41,13 +41,13 @@ export async function planShardStarts(
   if (topology.state === 'incomplete' || topology.state === 'creating') return [];
   const shards = await findShards(monitor, topology);
   const acceptsLoss = isDrillFault === true || operation.acceptLoss === true;
-  const leavesDemotionToSentinels = isDrillFault === true || Boolean(topology.manual);
+  const leavesDemotionToSentinels = isDrillFault === true || Boolean(topology.manualMode);
   const plans = shards.flatMap((shard) => {
     const isMasterOfOtherShard = (id: string): boolean =>
-      shards.some((other) => other !== shard && other.namedMasterId === id);
+      shards.some((other) => other !== shard && other.reportedMasterId === id);
     const startsSentinelsOrOtherMasters = startingNodes.some(
       (node) =>
-        !isRunningAndConnected(node) && (node.intended === 'sentinel' || isMasterOfOtherShard(node.id)),
+        !isRunningAndConnected(node) && (node.intendedRole === 'sentinel' || isMasterOfOtherShard(node.id)),
     );
     const isAffected =
       startsSentinelsOrOtherMasters || startingNodes.some((node) => shard.nodes.includes(node));
@@ -58,15 +58,15 @@ export async function planShardStarts(
       kind: 'start',
       nodes: nodeIds,
       acceptsLoss,
-      comesBack: isPartOfRestart,
+      isPartOfRestart,
       startsVoters: startsSentinelsOrOtherMasters,
-      isUnassisted: leavesDemotionToSentinels,
+      leavesDemotionToSentinels,
       afterPartition,
     } as const;
     const pendingPlan = analyzer.plan(action, { unsavedNodeIds });
     return pendingPlan.finally(() => analyzer.close()).then((plan) => ({ ...plan, analyzer }));
   });
-  return settleAll(plans);
+  return awaitAllThenThrow(plans);
 }
 
 /**
@@ -74,17 +74,17 @@ export async function planShardStarts(
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function planShardStartsWithoutLoss(
-  task: Task,
+  scope: TopologyOperationScope,
   nodeIds: readonly string[],
   options: StartNodesOptions,
 ): Promise<ShardStartPlan[]> {
-  const { monitor, operation } = task;
+  const { monitor, operation } = scope;
   for (
     const deadline = performance.now() + NODES_READY_TIMEOUT_MS;
     ;
     await cancelableDelay(500, operation.signal)
   ) {
-    const topology = await monitor.query(task.topology.id);
+    const topology = await monitor.queryNodesOrThrow(scope.topology.id);
     const plans = await planShardStarts({ monitor, topology, operation }, nodeIds, options);
     const losses = plans.flatMap(({ analyzer, losses }) =>
       losses.map((loss) => ({
@@ -103,7 +103,7 @@ export async function planShardStartsWithoutLoss(
       // A paused node will not respond by itself, while a running one may still be loading its data.
       if (node.container?.state === 'paused')
         throw new Failure(what, { why: `${node.name}: ${node.container.status}`, next });
-      operation.step(text('Waiting for {0} to respond', node.name));
+      operation.reportStep(text('Waiting for {0} to respond', node.name));
       if (performance.now() < deadline) continue;
       throw new Failure(what, {
         why: `${node.name} does not answer`,
@@ -114,7 +114,7 @@ export async function planShardStartsWithoutLoss(
     const hasPromotion = plans.some(({ steps }) => shardStepsOfKind(steps, 'promote').length > 0);
     if (!hasPromotion || findFailingOverSentinel(topology) === undefined || performance.now() > deadline)
       return plans;
-    operation.step(text('Waiting for the sentinels to finish their failover'));
+    operation.reportStep(text('Waiting for the sentinels to finish their failover'));
   }
 }
 
@@ -131,7 +131,7 @@ export async function findOutdatedMasterIds(
       topology,
       operation: {
         signal: NEVER_ABORTED,
-        step() {},
+        reportStep() {},
         acceptLoss: true,
       },
     },

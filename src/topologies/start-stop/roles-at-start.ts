@@ -15,11 +15,11 @@ import { planPromotions } from '../failover/plan-failover';
 import { runPromotion } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
 import { replicaPromotedFirstMessage } from '../newest-copy/decision';
-import { masterNamedBySentinels } from '../nodes/master-status';
+import { masterReportedBySentinels } from '../nodes/master-status';
 import { readNodeInfo } from '../nodes/node-state';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { isExpectedError } from '../nodes/server-errors';
 import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
-import type { Task } from '../nodes/task';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
 
@@ -29,15 +29,15 @@ import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function promoteBeforeStart(
-  task: Task,
+  scope: TopologyOperationScope,
   successor: NodeSnapshot,
   oldMaster: NodeSnapshot,
 ): Promise<NodeSnapshot> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const { id, name } = successor;
-  operation.step(replicaPromotedFirstMessage(oldMaster.name, name));
+  operation.reportStep(replicaPromotedFirstMessage(oldMaster.name, name));
   const check = async (): Promise<NodeSnapshot | PromotionPlan | ConditionNotMet> => {
-    const currentTopology = await monitor.query(topology.id, { retry: true });
+    const currentTopology = await monitor.queryNodesOrThrow(topology.id, { retry: true });
     const node = findNodeByName(currentTopology, id);
     const shard = shardOfNode(currentTopology, id);
     const failingOverSentinel = findFailingOverSentinel(currentTopology);
@@ -45,7 +45,7 @@ export async function promoteBeforeStart(
       return new ConditionNotMet(`${failingOverSentinel} is failing over`);
     if (
       shard?.master === node &&
-      masterNamedBySentinels(currentTopology)?.id === oldMaster.id &&
+      masterReportedBySentinels(currentTopology)?.id === oldMaster.id &&
       !masterChosenBySentinels(currentTopology)
     ) {
       // The successor has started as a master, but the sentinels name the old one, and we tell them only as part of a
@@ -70,17 +70,17 @@ export async function promoteBeforeStart(
   );
   const masterOrPromotion = await waitUntil(refusalMessage, check, {
     signal: operation.signal,
-    step: operation.step,
+    reportStep: operation.reportStep,
     stepText: text('Waiting until {0} can be promoted', name),
     timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
-    everyMs: 200,
+    pollIntervalMs: 200,
   });
   if (!('method' in masterOrPromotion)) return masterOrPromotion;
-  await runPromotion(task, topology.id, id, masterOrPromotion.method, {
+  await runPromotion(scope, topology.id, id, masterOrPromotion.method, {
     isBeforeOldMasterStart: true,
     areOverwritesBackedUp: true,
   });
-  return findNodeByName(await monitor.query(topology.id), id);
+  return findNodeByName(await monitor.queryNodesOrThrow(topology.id), id);
 }
 
 /** Whether other cluster nodes know a master without its slots. */
@@ -96,21 +96,21 @@ function isListedWithoutSlots(master: NodeSnapshot, { nodes }: TopologySnapshot)
  * @throws Cancelled, LockLostFailure
  */
 export async function failBackToOriginalMaster(
-  task: Task,
+  scope: TopologyOperationScope,
   interimMaster: NodeSnapshot,
   originalMaster: NodeSnapshot,
 ): Promise<Text> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const stepText = text('{0} synchronizes with {1}', originalMaster.name, interimMaster.name);
   const isLinked = async (): Promise<true | ConditionNotMet> =>
     (await readNodeInfo(monitor, originalMaster, 'replication')).get('master_link_status') === 'up' ||
     new ConditionNotMet('master_link_status:down');
   try {
-    operation.step(stepText);
+    operation.reportStep(stepText);
     await waitUntil(stepText, isLinked, {
       signal: operation.signal,
       timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
-      everyMs: 200,
+      pollIntervalMs: 200,
     });
     await runFailover({ monitor, operation }, topology.id, originalMaster.id);
     return text(

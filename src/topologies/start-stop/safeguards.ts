@@ -20,10 +20,10 @@ import { readClusterViewOrFile } from '../newest-copy/find-shards';
 import { withInfoReply } from '../newest-copy/read-member';
 import { ShardAnalyzer } from '../newest-copy/shard-analyzer';
 import { queryInfo, scanKeys } from '../nodes/keyspace';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import type { WriteBlocks } from '../write-pause/write-blocks';
 
 /**
@@ -50,7 +50,7 @@ export async function runBackupSteps(
       const temporaryServer =
         isRunningOrPaused(node) && !isPaused(node)
           ? undefined
-          : await analyzer.contents.loadIntoTemporaryServer(node);
+          : await analyzer.contentReader.loadIntoTemporaryServer(node);
       if (isPaused(node) && !temporaryServer)
         assertLossAccepted(
           operation,
@@ -61,7 +61,8 @@ export async function runBackupSteps(
         addRemark(text('Its data files were not found, so they were neither compared nor backed up.'));
       else {
         await operation.assertLockHeld?.();
-        if (!temporaryServer && !replicatesWritesTo(analyzer, node, other)) await writeBlocks.add(node);
+        if (!temporaryServer && !replicatesWritesTo(analyzer, node, other))
+          await writeBlocks.blockWritesOn(node);
         const infoAtPlanning = analyzer.pausedOrCutOffInfoOf(node.id);
         const source = infoAtPlanning && !temporaryServer ? withInfoReply(node, infoAtPlanning) : node;
         const { name } = await backUpNode({ monitor, topology, operation }, source, {
@@ -99,9 +100,11 @@ export async function runBackupSteps(
 
 /** Whether the other node replicates a master, and so gets its further writes before that one stops. */
 function replicatesWritesTo({ topology }: ShardAnalyzer, node: NodeSnapshot, other: NodeSnapshot): boolean {
-  const { answer } = other;
+  const { pollResult } = other;
   const isLinked =
-    answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up';
+    pollResult.kind === 'data' &&
+    pollResult.replication.role === 'replica' &&
+    pollResult.replication.linkStatus === 'up';
   return isLinked && rootMaster(other, topology)?.id === node.id;
 }
 
@@ -113,13 +116,13 @@ function replicatesWritesTo({ topology }: ShardAnalyzer, node: NodeSnapshot, oth
  * @throws Failure, Cancelled
  */
 export async function backUpKeysInUnownedSlots(
-  task: Task,
+  scope: TopologyOperationScope,
   startingNodes: readonly NodeSnapshot[],
 ): Promise<Remark[]> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   if (topology.shape !== 'cluster' || startingNodes.every(isRunningOrPaused)) return [];
   const nodes = dataNodes(topology).filter(({ container }) => container);
-  const views = await settleAll(nodes.map((node) => readClusterViewOrFile(monitor, topology, node)));
+  const views = await awaitAllThenThrow(nodes.map((node) => readClusterViewOrFile(monitor, topology, node)));
   if (views.every((view) => !view?.open.length)) return [];
   const remarks: Remark[] = [];
   for (const [i, node] of nodes.entries()) {
@@ -137,11 +140,11 @@ export async function backUpKeysInUnownedSlots(
     const analyzer = new ShardAnalyzer(
       monitor,
       topology,
-      { nodes: [node], namedMasterId: undefined },
+      { nodes: [node], reportedMasterId: undefined },
       operation,
     );
     try {
-      const server = await analyzer.contents.loadIntoTemporaryServer(node);
+      const server = await analyzer.contentReader.loadIntoTemporaryServer(node);
       const version = server && serverVersionOf(parseServerFacts(await queryInfo(server, 'server')));
       if (!server || serverLacks(version, 'deletesStrandedKeysOnStart')) continue;
       let unownedKeyCount = 0;

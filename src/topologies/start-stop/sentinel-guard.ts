@@ -12,13 +12,20 @@ import {
 } from '../../core/model/topology';
 import { cancelableDelay } from '../../core/wait';
 import { hasZeroReplicaPriority } from '../failover/plan-failover';
-import { holdReplicaFromPromotion, postponeSentinelFailover, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
-import { releaseHolds, waitForSentinelReconnection } from '../holds/release-holds';
-import { failureDetectionMs, masterNamedBySentinels } from '../nodes/master-status';
+import { failureDetectionMs, masterReportedBySentinels } from '../nodes/master-status';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { isServerRequestError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
-import { isMasterDownLongerThanHold, waitForSentinelFailover } from './elections';
+import { awaitAllThenThrow } from '../nodes/wait';
+import {
+  blockPromotion,
+  postponeSentinelFailover,
+  SENTINEL_INFO_REFRESH_WAIT_MS,
+} from '../promotion-blocks/promotion-blocks';
+import {
+  releasePromotionBlocks,
+  waitForSentinelReconnection,
+} from '../promotion-blocks/release-promotion-blocks';
+import { hasOutageOutlastedPromotionBlock, waitForSentinelFailover } from './elections';
 
 /** How long a master takes to start and be heard by the sentinels. */
 const MASTER_START_DURATION_MS = 5000;
@@ -29,21 +36,21 @@ const SENTINEL_AGREEMENT_DURATION_MS = 2500;
 /** Makes sure that a master returns either while the sentinels still wait for it, or after they have replaced it. */
 export class SentinelFailoverGuard {
   /** The replicas that were held back, because the sentinels could not be told to wait. */
-  heldReplicaIds: readonly string[] = [];
-  hasHolds = false;
+  promotionBlockedReplicaIds: readonly string[] = [];
+  hasPromotionBlocks = false;
   /** Whether some nodes are to be started or unpaused while sentinels are running. */
-  readonly isWatched: boolean;
+  readonly startsUnderSentinels: boolean;
   /** The data nodes that come back while sentinels are running. */
   readonly #startingNodes: readonly NodeSnapshot[];
 
   /** @param nodeIds the nodes that start; none if the sentinels are to be left alone */
   constructor(
-    private readonly task: Task,
+    private readonly scope: TopologyOperationScope,
     nodeIds: readonly string[],
   ) {
-    this.isWatched = nodeIds.length > 0 && sentinelNodes(task.topology).some(isRunningOrPaused);
-    this.#startingNodes = dataNodes(task.topology).filter(
-      (node) => this.isWatched && nodeIds.includes(node.id) && !isRunningAndConnected(node),
+    this.startsUnderSentinels = nodeIds.length > 0 && sentinelNodes(scope.topology).some(isRunningOrPaused);
+    this.#startingNodes = dataNodes(scope.topology).filter(
+      (node) => this.startsUnderSentinels && nodeIds.includes(node.id) && !isRunningAndConnected(node),
     );
   }
 
@@ -54,40 +61,43 @@ export class SentinelFailoverGuard {
 
   /** The starting node that the sentinels still take for their master, if a running node could replace it. @throws Failure */
   async findReplaceableStartingMaster(): Promise<NodeSnapshot | undefined> {
-    const { monitor, topology } = this.task;
+    const { monitor, topology } = this.scope;
     if (this.#startingNodes.length === 0 || !dataNodes(topology).some(isRunningAndConnected))
       return undefined;
-    return this.#startingMasterIn(await monitor.query(topology.id));
+    return this.#startingMasterIn(await monitor.queryNodesOrThrow(topology.id));
   }
 
   /** Prevents a failover, or lets it finish. Without the lock, it can only do the latter. @throws Failure, Cancelled */
   async preventOrAwaitFailover(): Promise<void> {
-    const { monitor, topology, operation } = this.task;
+    const { monitor, topology, operation } = this.scope;
     if (this.#startingNodes.length === 0 || !dataNodes(topology).some(isRunningAndConnected)) return;
-    const topologyBefore = await monitor.query(topology.id);
+    const topologyBefore = await monitor.queryNodesOrThrow(topology.id);
     const master = this.#startingMasterIn(topologyBefore);
-    if (master && operation.withLock) await this.#waitIfFailoverImminent(master, topologyBefore);
-    if (!master || operation.withLock) return void (await waitForSentinelFailover(this.task));
+    if (master && operation.withDeferredLock) await this.#waitIfFailoverImminent(master, topologyBefore);
+    if (!master || operation.withDeferredLock) return void (await waitForSentinelFailover(this.scope));
     await operation.assertLockHeld?.();
-    this.hasHolds = true;
+    this.hasPromotionBlocks = true;
     const isPostponed = await postponeSentinelFailover(monitor, topologyBefore);
     // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
-    const release = () => releaseHolds(this.task, topology.id, { upToDateReplicaIds: this.heldReplicaIds });
-    const currentTopology = await waitForSentinelFailover(this.task, release);
+    const release = () =>
+      releasePromotionBlocks(this.scope, topology.id, {
+        upToDateReplicaIds: this.promotionBlockedReplicaIds,
+      });
+    const currentTopology = await waitForSentinelFailover(this.scope, release);
     if (
       !this.#startingMasterIn(currentTopology) ||
-      (isPostponed && !isMasterDownLongerThanHold(topologyBefore))
+      (isPostponed && !hasOutageOutlastedPromotionBlock(topologyBefore))
     )
       return;
     const replicas = currentTopology.nodes.filter(
       (node) => observedRole(node) === 'replica' && !hasZeroReplicaPriority(node),
     );
     if (replicas.length === 0) return;
-    this.heldReplicaIds = replicas.map((node) => node.id);
+    this.promotionBlockedReplicaIds = replicas.map((node) => node.id);
     await operation.assertLockHeld?.();
-    await settleAll(replicas.map((node) => holdReplicaFromPromotion(monitor, currentTopology, node)));
-    await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
-    await waitForSentinelFailover(this.task, release);
+    await awaitAllThenThrow(replicas.map((node) => blockPromotion(monitor, currentTopology, node)));
+    await cancelableDelay(SENTINEL_INFO_REFRESH_WAIT_MS, operation.signal);
+    await waitForSentinelFailover(this.scope, release);
   }
 
   /**
@@ -96,25 +106,25 @@ export class SentinelFailoverGuard {
    * @throws Failure
    */
   async waitUntilSentinelsSeeMaster(nodeIds: readonly string[]): Promise<void> {
-    const { monitor, topology } = this.task;
+    const { monitor, topology } = this.scope;
     if (dataNodes(topology).length < 2 || this.startingDataNodesAmong(nodeIds).length === 0) return;
-    const currentTopology = await monitor.query(topology.id);
+    const currentTopology = await monitor.queryNodesOrThrow(topology.id);
     const master = this.#startingMasterIn(currentTopology);
     if (!master || !nodeIds.includes(master.id) || (await monitor.readExitReason(master)) !== undefined)
       return;
-    await settleAll(
+    await awaitAllThenThrow(
       currentTopology.nodes.map(async (node) => {
         const [view] = sentinelViewsOf(node);
         if (!view) return;
         const warnUnanswered = warnOnError(monitor.log, node.name, isServerRequestError);
-        await waitForSentinelReconnection(this.task, node, view.masterName).catch(warnUnanswered);
+        await waitForSentinelReconnection(this.scope, node, view.masterName).catch(warnUnanswered);
       }),
     );
   }
 
   /** If the sentinels are about to give up on their master, this waits until they have. */
   async #waitIfFailoverImminent(master: NodeSnapshot, currentTopology: TopologySnapshot): Promise<void> {
-    const { monitor, operation } = this.task;
+    const { monitor, operation } = this.scope;
     const engine = await monitor.connect();
     const { State } = await inspectContainer(engine, requireContainer(master).id);
     const msUntilDown =
@@ -122,12 +132,12 @@ export class SentinelFailoverGuard {
       (failureDetectionMs(currentTopology) ?? 0) -
       Date.now();
     if (msUntilDown > MASTER_START_DURATION_MS || msUntilDown < -SENTINEL_AGREEMENT_DURATION_MS) return;
-    operation.step(text('Waiting for the sentinels to finish their failover'));
+    operation.reportStep(text('Waiting for the sentinels to finish their failover'));
     await cancelableDelay(msUntilDown + SENTINEL_AGREEMENT_DURATION_MS, operation.signal);
   }
 
   #startingMasterIn(currentTopology: TopologySnapshot): NodeSnapshot | undefined {
-    const namedMaster = masterNamedBySentinels(currentTopology);
+    const namedMaster = masterReportedBySentinels(currentTopology);
     return this.#startingNodes.some(({ id }) => id === namedMaster?.id) ? namedMaster : undefined;
   }
 }

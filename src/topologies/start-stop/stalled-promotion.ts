@@ -26,9 +26,9 @@ import {
   isFailoverBeforeReplicaSelection,
   sentinelResetCommand,
 } from '../failover/sentinel-reset';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError, wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
 import { waitWithProgress } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
 
@@ -48,10 +48,10 @@ function isFailoverStalled(view: SentinelView, currentTopology: TopologySnapshot
  * @throws Failure
  */
 export async function cancelStalledPromotions(
-  task: Task<RedisServerAccess>,
+  scope: TopologyOperationScope<RedisServerAccess>,
   returningNode?: NodeSnapshot,
 ): Promise<Remark[]> {
-  const { monitor, topology: currentTopology, operation } = task;
+  const { monitor, topology: currentTopology, operation } = scope;
   const master = masterChosenBySentinels(currentTopology);
   const remarks: Remark[] = [];
   for (const sentinel of currentTopology.nodes) {
@@ -99,19 +99,26 @@ const ELECTION_TIMEOUT_MS = 12_000;
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function refuseIfChosenForPromotion(
-  task: Task<TopologyReader>,
+  scope: TopologyOperationScope<TopologyReader>,
   replica: NodeSnapshot,
 ): Promise<void> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   let currentTopology = topology;
   const isSelectingReplica = async (): Promise<boolean> => {
-    currentTopology = await monitor.query(topology.id);
+    currentTopology = await monitor.queryNodesOrThrow(topology.id);
     return allSentinelViews(currentTopology).some(({ view }) =>
       isFailoverBeforeReplicaSelection(view.failoverState),
     );
   };
-  await waitWithProgress(operation.step, text('Waiting for the sentinels to finish their failover'), () =>
-    waitWhile(isSelectingReplica, { timeoutMs: ELECTION_TIMEOUT_MS, everyMs: 100, signal: operation.signal }),
+  await waitWithProgress(
+    operation.reportStep,
+    text('Waiting for the sentinels to finish their failover'),
+    () =>
+      waitWhile(isSelectingReplica, {
+        timeoutMs: ELECTION_TIMEOUT_MS,
+        intervalMs: 100,
+        signal: operation.signal,
+      }),
   );
   const isChosenIn = (view: SentinelView) =>
     promotedReplicaIn(view) &&
@@ -122,7 +129,7 @@ export async function refuseIfChosenForPromotion(
     assertLossAccepted(operation, [chosenMessage, risk], text('Bring the master back first.'));
   }
   for (const { name } of currentTopology.nodes.filter(
-    (node) => node.intended === 'sentinel' && isPaused(node),
+    (node) => node.intendedRole === 'sentinel' && isPaused(node),
   )) {
     const pausedMessage = text('{0} is paused, and may have chosen {1} for a failover.', name, replica.name);
     assertLossAccepted(operation, [pausedMessage, risk], text('Unpause {0} first.', name));

@@ -8,10 +8,10 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { readInfoBeforeStop, recordStopPosition } from '../newest-copy/record-stop';
 import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import { type NodeInTopology, readRole } from '../nodes/node-handle';
+import type { OperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
-import type { Work } from '../nodes/task';
 import type { ServerStopPolicy } from './master-stop-guard';
-import { takeServersDown } from './take-down';
+import { shutDownServers } from './shut-down';
 
 /** The servers in some containers, as they reply now. Each topology is asked once. @throws Failure */
 export async function queryNodesInContainers(
@@ -22,7 +22,7 @@ export async function queryNodesInContainers(
     containerIds.some((id) => id === container?.id);
   const servers: NodeInTopology[] = [];
   for (const { id } of monitor.store.topologies.filter(({ nodes }) => nodes.some(isInContainers))) {
-    const topology = await monitor.query(id, { retry: true });
+    const topology = await monitor.queryNodesOrThrow(id, { retry: true });
     servers.push(...topology.nodes.filter(isInContainers).map((node) => ({ node, topology })));
   }
   return servers;
@@ -32,18 +32,18 @@ export async function queryNodesInContainers(
  * Stops a container in such a way that its servers start again in the roles that they have now.
  * @param queriedServers the fresh result of {@link queryNodesInContainers}, also for the containers that stop together
  * with this one
- * @param start starts the container again
+ * @param startContainer starts the container again
  * @returns whether a replica stays held back until another one has taken over
  */
 export async function stopNodeContainerSafely(
-  work: Work,
+  scope: OperationScope,
   containerId: string,
   queriedServers: readonly NodeInTopology[],
   policy: Omit<ServerStopPolicy, 'isPartOfRestart'>,
   remarks: Remark[],
-  start?: () => Promise<void>,
+  startContainer?: () => Promise<void>,
 ): Promise<boolean> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
   const servers = queriedServers.filter(({ node }) => node.container?.id === containerId);
   for (const { node } of servers) await saveRoleBeforeStop(monitor, node.id);
@@ -54,7 +54,7 @@ export async function stopNodeContainerSafely(
       await stopServerContainer(engine, containerId, operation.signal);
       if (position) await recordStopPosition(monitor, position);
     } catch (error) {
-      if (!start || !(error instanceof Cancelled)) throw error;
+      if (!startContainer || !(error instanceof Cancelled)) throw error;
       // The server has been told to exit, which cannot be taken back.
       await stopServerContainer(engine, containerId, AbortSignal.timeout(CANCELED_STOP_TIMEOUT_MS)).catch(
         (secondError: unknown) => {
@@ -63,8 +63,14 @@ export async function stopNodeContainerSafely(
       );
     }
   };
-  const fullPolicy = { ...policy, isPartOfRestart: start !== undefined };
-  return takeServersDown(work, servers, fullPolicy, { stop, ...(start && { start }) }, remarks);
+  const fullPolicy = { ...policy, isPartOfRestart: startContainer !== undefined };
+  return shutDownServers(
+    scope,
+    servers,
+    fullPolicy,
+    { stop, ...(startContainer && { start: startContainer }) },
+    remarks,
+  );
 }
 
 /** How long a canceled restart still waits to start its node again. */

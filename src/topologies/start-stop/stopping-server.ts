@@ -55,7 +55,7 @@ export class StoppingServer {
   }
 
   /** Does nothing on a replica. @throws Failure, NoRoute, NoReply, ServerError */
-  async pause(): Promise<void> {
+  async pauseWrites(): Promise<void> {
     const pauseMethod = writePauseMethodForStop(this.node);
     if (!pauseMethod) return;
     await this.#connection.run(['PING']);
@@ -67,16 +67,16 @@ export class StoppingServer {
       this.#pauseDurationMs,
       PAUSE_REPLY_TIMEOUT_MS,
     );
-    this.#pausedUntil = this.#pause.until;
+    this.#pausedUntil = this.#pause.expiresAtMs;
     this.#pauseCommands = writePauseCommands(pauseMethod, this.#pauseDurationMs);
     if (this.#pauseDurationMs === WRITE_PAUSE_DURATION_MS && pauseMethod === 'pause')
       this.#renewalTimer = setInterval(() => this.#renew(), RENEW_INTERVAL_MS);
   }
 
   /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
-  async info(): Promise<InfoFields> {
+  async readInfo(): Promise<InfoFields> {
     const sentAt = performance.now();
-    const replies = await this.#connection.runAll([...this.#pauseCommands, ['INFO']]);
+    const replies = await this.#connection.runAllOrThrow([...this.#pauseCommands, ['INFO']]);
     this.#pausedUntil = Math.max(this.#pausedUntil, sentAt + this.#pauseDurationMs);
     this.#hasLapsed = false;
     return parseInfo(String(replies.at(-1)));
@@ -87,15 +87,15 @@ export class StoppingServer {
    * the server reads other clients.
    * @throws NoRoute, NoReply, ServerError
    */
-  async save(): Promise<void> {
+  async saveRdb(): Promise<void> {
     const save = async (): Promise<ServerError | undefined> =>
-      (await this.#connection.batch([['SAVE'], ...this.#pauseCommands], SAVE_TIMEOUT_MS)).find(
+      (await this.#connection.runAllSettled([['SAVE'], ...this.#pauseCommands], SAVE_TIMEOUT_MS)).find(
         (reply) => reply instanceof ServerError,
       );
     // A background save that is already running lacks the latest writes, so try again after it.
     const isFinal = (refusal: ServerError | undefined): boolean =>
       !refusal || !SAVE_IN_PROGRESS_PATTERN.test(refusal.message);
-    const lastRefusal = await poll(save, isFinal, { timeoutMs: SAVE_TIMEOUT_MS, everyMs: 50 });
+    const lastRefusal = await poll(save, isFinal, { timeoutMs: SAVE_TIMEOUT_MS, intervalMs: 50 });
     if (lastRefusal) throw lastRefusal;
   }
 
@@ -117,7 +117,7 @@ export class StoppingServer {
     this.#pause = undefined;
     this.#pauseCommands = [];
     if (precedingCommands.length > 0)
-      await this.#connection.batch(precedingCommands).catch(warnOnError(this.#log, this.node.name));
+      await this.#connection.runAllSettled(precedingCommands).catch(warnOnError(this.#log, this.node.name));
     await pause?.release();
   }
 
@@ -134,7 +134,9 @@ export class StoppingServer {
     this.#hasLapsed ||= sentAt > this.#pausedUntil;
     this.#pausedUntil = sentAt + this.#pauseDurationMs;
     // A server that does not reply is saving or has exited, and accepts no writes either.
-    this.#connection.batch(this.#pauseCommands).catch(debugOnError(this.#log, `pausing ${this.node.name}`));
+    this.#connection
+      .runAllSettled(this.#pauseCommands)
+      .catch(debugOnError(this.#log, `pausing ${this.node.name}`));
   }
 }
 
@@ -146,5 +148,5 @@ export function saveRdbWithoutWritePause(
   node: NodeSnapshot,
 ): Promise<void> {
   const server = new StoppingServer(monitor, node, false);
-  return server.save().finally(() => server.close());
+  return server.saveRdb().finally(() => server.close());
 }

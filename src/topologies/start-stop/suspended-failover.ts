@@ -25,10 +25,10 @@ import {
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/dns-stall-detector';
 import { isFailoverBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
+import type { OperationScope, TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError } from '../nodes/server-errors';
-import type { Task, Work } from '../nodes/task';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
 
 /**
@@ -36,9 +36,12 @@ import { runLockedStep } from '../operations/locks';
  * @returns a remark for each failover that was canceled, or may still go on
  * @throws Failure, Cancelled
  */
-export async function cancelSuspendedFailovers(task: Task, startedIds: readonly string[]): Promise<Remark[]> {
-  const { monitor, topology: topologyBefore, operation } = task;
-  const topology = await monitor.query(topologyBefore.id);
+export async function cancelSuspendedFailovers(
+  topologyScope: TopologyOperationScope,
+  startedIds: readonly string[],
+): Promise<Remark[]> {
+  const { monitor, topology: topologyBefore, operation } = topologyScope;
+  const topology = await monitor.queryNodesOrThrow(topologyBefore.id);
   // No failover outlasts a restart of its sentinel.
   const sentinelIds = sentinelNodes(topologyBefore)
     .filter(isRunningOrPaused)
@@ -50,7 +53,7 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
   if (!firstMaster) return [];
   const check = async (sentinel: NodeSnapshot): Promise<Text | undefined> => {
     try {
-      const view = await waitForSuspendedFailover(task, topologyBefore.id, sentinel, masterIds);
+      const view = await waitForSuspendedFailover(topologyScope, topologyBefore.id, sentinel, masterIds);
       if (!view) return undefined;
       const runCancel = (lockedOperation: OperationContext): Promise<Text> =>
         cancelFailover({ monitor, operation: lockedOperation }, sentinel, view);
@@ -63,7 +66,7 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
   const sentinelsToCheck = topology.nodes.filter(
     (node) => sentinelIds.includes(node.id) && mayHaveSuspendedFailover(node),
   );
-  const messages = await settleAll(sentinelsToCheck.map(check));
+  const messages = await awaitAllThenThrow(sentinelsToCheck.map(check));
   for (const master of masters)
     if (startedIds.includes(master.id) && isBeingReplaced(master, topology))
       messages.push(
@@ -80,7 +83,9 @@ const isBeingReplaced = (master: NodeSnapshot, topology: TopologySnapshot): bool
   isBeingDemotedBySentinels(master, topology) ||
   (observedRole(master) === 'master' &&
     topology.nodes
-      .flatMap(({ answer }) => (answer.kind === 'sentinel' && !answer.tilt ? answer.views : []))
+      .flatMap(({ pollResult }) =>
+        pollResult.kind === 'sentinel' && !pollResult.isInTilt ? pollResult.masterViews : [],
+      )
       .some(
         (view) => isFailingOver(view) && findNodeAt(topology, view.masterIp, view.masterPort) === master,
       ));
@@ -93,12 +98,15 @@ const possibleMasters = (topology: TopologySnapshot, masterIds: readonly string[
   );
 
 /** False also if waiting cannot help, as with a sentinel that is paused or rejects our login. */
-function mayHaveSuspendedFailover({ container, answer }: NodeSnapshot): boolean {
-  if (container?.state !== 'running' || container.machineIsAway) return false;
-  if (answer.kind === 'unreachable') return answer.reason === 'timeout' || answer.reason === 'route';
-  if (answer.kind !== 'sentinel') return answer.kind === 'pending';
+function mayHaveSuspendedFailover({ container, pollResult }: NodeSnapshot): boolean {
+  if (container?.state !== 'running' || container.isMachineUnreachable) return false;
+  if (pollResult.kind === 'unreachable')
+    return pollResult.reason === 'timeout' || pollResult.reason === 'route';
+  if (pollResult.kind !== 'sentinel') return pollResult.kind === 'pending';
   // A discovered sentinel that answers for the first time has no views until the next listing.
-  return answer.tilt && (answer.views.length === 0 || answer.views.some(isFailingOver));
+  return (
+    pollResult.isInTilt && (pollResult.masterViews.length === 0 || pollResult.masterViews.some(isFailingOver))
+  );
 }
 
 const isFailingOver = ({ failoverState }: SentinelView): boolean => failoverState !== undefined;
@@ -109,20 +117,20 @@ const isFailingOver = ({ failoverState }: SentinelView): boolean => failoverStat
  * @throws Failure, Cancelled
  */
 function waitForSuspendedFailover(
-  { monitor, operation: { signal, step } }: Work,
+  { monitor, operation: { signal, reportStep: step } }: OperationScope,
   topologyId: string,
   { id, name }: NodeSnapshot,
   masterIds: readonly string[],
 ): Promise<SentinelView | undefined> {
   let isUnresponsiveWithoutDnsLookup = false;
   const check = async (): Promise<SentinelView | ConditionNotMet | undefined> => {
-    const currentTopology = await monitor.query(topologyId, { relist: true });
+    const currentTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
     if (possibleMasters(currentTopology, masterIds).length === 0) return undefined;
     const sentinel = findNodeByName(currentTopology, id);
-    const { answer } = sentinel;
-    const failovers = answer.kind === 'sentinel' ? answer.views.filter(isFailingOver) : [];
+    const { pollResult } = sentinel;
+    const failovers = pollResult.kind === 'sentinel' ? pollResult.masterViews.filter(isFailingOver) : [];
     if (failovers.length === 0 && !mayHaveSuspendedFailover(sentinel)) return undefined;
-    if (answer.kind === 'unreachable') {
+    if (pollResult.kind === 'unreachable') {
       // The sentinel was queried once more, because a DNS lookup could have ended just before we checked for one.
       if (isUnresponsiveWithoutDnsLookup) throw new Failure(text('{0} is not responding', name));
       isUnresponsiveWithoutDnsLookup = !(await isWaitingForDns(
@@ -130,25 +138,25 @@ function waitForSuspendedFailover(
         requireContainer(sentinel).id,
       ));
     }
-    if (answer.kind !== 'sentinel') return new ConditionNotMet(`${name} does not answer`);
-    const masterAnswer = onlyMaster(currentTopology)?.answer;
-    if (masterAnswer?.kind !== 'data') return new ConditionNotMet('there is not exactly one master');
+    if (pollResult.kind !== 'sentinel') return new ConditionNotMet(`${name} does not answer`);
+    const masterPollResult = onlyMaster(currentTopology)?.pollResult;
+    if (masterPollResult?.kind !== 'data') return new ConditionNotMet('there is not exactly one master');
     return (
-      failovers.find(({ masterRunId }) => masterRunId === masterAnswer.server.runId) ??
+      failovers.find(({ masterRunId }) => masterRunId === masterPollResult.server.runId) ??
       new ConditionNotMet(`${name} has not reached the master`)
     );
   };
-  const options = { signal, step, timeoutMs: DNS_LOOKUP_TIMEOUT_MS, everyMs: 500 };
+  const options = { signal, reportStep: step, timeoutMs: DNS_LOOKUP_TIMEOUT_MS, pollIntervalMs: 500 };
   return waitUntil(text('Waiting for {0} to reconnect to its master', name), check, options);
 }
 
 /** @throws Failure, and connection errors */
 async function cancelFailover(
-  work: Work<RedisServerAccess>,
+  scope: OperationScope<RedisServerAccess>,
   sentinel: NodeSnapshot,
   { masterName }: SentinelView,
 ): Promise<Text> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const connection = await monitor.connectionTo(sentinel.id);
   await operation.assertLockHeld?.();
   // TILT mode may have ended while we waited for the lock.

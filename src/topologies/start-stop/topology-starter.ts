@@ -1,4 +1,4 @@
-import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
+import type { NodeShutdownRecord } from '../../core/model/copies/shutdown-record';
 import {
   isPaused,
   isPausedOrCutOff,
@@ -12,25 +12,25 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes, masterChosenBySentinels } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { NoRoute } from '../../core/redis/dial';
+import { NoRouteError } from '../../core/redis/dial';
 import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { PROMOTE_COMMAND } from '../failover/failover-plan';
-import {
-  barPromotionAtNextStart,
-  holdReplicaFromPromotion,
-  postponeSentinelFailover,
-  SENTINEL_NOTICE_DELAY_MS,
-} from '../holds/holds';
-import { releaseHolds } from '../holds/release-holds';
 import { type ShardStep, shardStepsOfKind } from '../newest-copy/decision';
 import { inspectNodeData } from '../newest-copy/read-member';
 import { recordDataLossConsent } from '../newest-copy/record-stop';
-import { masterNamedBySentinels } from '../nodes/master-status';
+import { masterReportedBySentinels } from '../nodes/master-status';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { isServerRequestError, rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll, waitWithProgress } from '../nodes/wait';
+import { awaitAllThenThrow, waitWithProgress } from '../nodes/wait';
+import {
+  barPromotionAtNextStart,
+  blockPromotion,
+  postponeSentinelFailover,
+  SENTINEL_INFO_REFRESH_WAIT_MS,
+} from '../promotion-blocks/promotion-blocks';
+import { releasePromotionBlocks } from '../promotion-blocks/release-promotion-blocks';
 import { WriteBlocks } from '../write-pause/write-blocks';
 import { ClientWriteGate } from './client-gate';
 import { replicasOfPausedOrCutOffMasters, waitForClusterElection } from './elections';
@@ -38,7 +38,7 @@ import {
   type AfterStartAction,
   demoteIfWronglyPromoted,
   prepareStartAsReplica,
-  redirectFromOldMaster,
+  repointReplicaToNewMaster,
   roleNotSetMessage,
 } from './follow-master';
 import { informSentinelsOfMaster, withOutdatedSentinelsPaused } from './outdated-sentinels';
@@ -57,7 +57,7 @@ export const NODE_RETURN_TIMEOUT_MS = 15_000;
 const STEPS_WITHOUT_LOCK: readonly ShardStep['kind'][] = ['startFirst', 'secondMaster', 'follow', 'backUp'];
 
 /** Carries out the part of bring-back.ts that concerns one topology. */
-export class TopologyStarter implements Task {
+export class TopologyStarter implements TopologyOperationScope {
   readonly #afterStartActions: AfterStartAction[] = [];
   /** The actions that run first for the nodes that are being unpaused. */
   readonly #afterUnpauseActions: (() => Promise<void>)[] = [];
@@ -73,7 +73,7 @@ export class TopologyStarter implements Task {
   #postponesElection = false;
   /** Ids of the nodes whose role can only be corrected once they run. */
   readonly idsToDemoteAfterStart: string[] = [];
-  #hasTakeDownRecords: boolean;
+  #hasShutdownRecords: boolean;
   /** The node that we have made the master of a Sentinel topology. */
   #promotedNode: NodeSnapshot | undefined;
 
@@ -81,12 +81,12 @@ export class TopologyStarter implements Task {
     readonly monitor: ServerAndContainerAccess,
     readonly topology: TopologySnapshot,
     private readonly nodeIds: readonly string[],
-    private readonly takeDownRecords: readonly TakeDownRecord[],
+    private readonly shutdownRecords: readonly NodeShutdownRecord[],
     readonly operation: OperationContext,
     private readonly options: StartNodesOptions,
   ) {
     this.#startingNodes = topology.nodes.filter(({ id }) => nodeIds.includes(id));
-    this.#hasTakeDownRecords = takeDownRecords.length > 0;
+    this.#hasShutdownRecords = shutdownRecords.length > 0;
     const isGuarded = topology.shape === 'sentinel' && !this.#isManualOrDrill;
     this.#sentinelGuard = new SentinelFailoverGuard(
       { monitor, topology, operation },
@@ -98,7 +98,7 @@ export class TopologyStarter implements Task {
 
   /** In manual mode and in drills, the user wants to see what the servers do by themselves. */
   get #isManualOrDrill(): boolean {
-    return Boolean(this.topology.manual || this.options.isDrillFault);
+    return Boolean(this.topology.manualMode || this.options.isDrillFault);
   }
 
   get #steps(): ShardStep[] {
@@ -119,7 +119,7 @@ export class TopologyStarter implements Task {
     const needsOtherNodesRunning = plansWithPromotion.some(
       ({ analyzer, steps }) =>
         this.topology.shape !== 'cluster' ||
-        shardStepsOfKind(steps, 'promote').some(({ node }) => analyzer.memberById(node).masterUntil),
+        shardStepsOfKind(steps, 'promote').some(({ node }) => analyzer.memberById(node).exitedAsMasterAt),
     );
     const shardNodeIds = plansWithPromotion.flatMap(({ analyzer }) =>
       analyzer.shard.nodes.map(({ id }) => id),
@@ -135,16 +135,16 @@ export class TopologyStarter implements Task {
   }
 
   /** Whether the lock would let this start prevent a failover, or end holds. @throws Failure */
-  async prefersLock(): Promise<boolean> {
-    if (this.#isUnpauseOnly && this.#hasHolds) return true;
+  async wouldBenefitFromLock(): Promise<boolean> {
+    if (this.#isUnpauseOnly && this.#hasPromotionBlocks) return true;
     return (
       (await this.#sentinelGuard.findReplaceableStartingMaster()) !== undefined ||
       (await this.#findElectableReplicas()).length > 0
     );
   }
 
-  get #hasHolds(): boolean {
-    return this.takeDownRecords.some(({ kind }) => kind !== 'consent');
+  get #hasPromotionBlocks(): boolean {
+    return this.shutdownRecords.some(({ kind }) => kind !== 'consent');
   }
 
   /** The cluster replicas that could be elected just as their master accepts writes again. */
@@ -155,12 +155,15 @@ export class TopologyStarter implements Task {
       !this.#startingNodes.some(isPausedOrCutOff)
     )
       return [];
-    return replicasOfPausedOrCutOffMasters(await this.monitor.query(this.topology.id), this.nodeIds);
+    return replicasOfPausedOrCutOffMasters(
+      await this.monitor.queryNodesOrThrow(this.topology.id),
+      this.nodeIds,
+    );
   }
 
   /** Changes no other node than those that come back. If no lock is needed, the start is planned afterwards. @throws LossNotAcceptedFailure, Failure, Cancelled */
   async requiresLock(): Promise<boolean> {
-    if (this.#hasHolds && !this.#isUnpauseOnly) return true;
+    if (this.#hasPromotionBlocks && !this.#isUnpauseOnly) return true;
     await this.plan();
     return this.#steps.some(({ kind }) => !STEPS_WITHOUT_LOCK.includes(kind));
   }
@@ -171,16 +174,16 @@ export class TopologyStarter implements Task {
     await this.#sentinelGuard.preventOrAwaitFailover();
     if (this.topology.shape === 'cluster' && !this.#isManualOrDrill)
       await waitForClusterElection(this, this.nodeIds);
-    for (const replica of operation.withLock ? [] : await this.#findElectableReplicas()) {
+    for (const replica of operation.withDeferredLock ? [] : await this.#findElectableReplicas()) {
       await operation.assertLockHeld?.();
-      this.#hasTakeDownRecords = true;
-      await holdReplicaFromPromotion(monitor, this.topology, replica);
+      this.#hasShutdownRecords = true;
+      await blockPromotion(monitor, this.topology, replica);
     }
     for (const replacedMaster of this.#isManualOrDrill
       ? []
       : await findMastersReplacedWhilePaused(this, this.nodeIds)) {
       this.#remarks.push(...(await killReplacedMaster(replacedMaster)));
-      await monitor.relist();
+      await monitor.relistTopologies();
     }
     this.#plans = await planShardStartsWithoutLoss(this, this.nodeIds, options);
     for (const { analyzer } of this.#plans)
@@ -202,17 +205,17 @@ export class TopologyStarter implements Task {
   async prepare(): Promise<void> {
     const { monitor, operation } = this;
     await this.#clientGate.prepare();
-    const task = { monitor, topology: monitor.store.get(this.topology.id) ?? this.topology, operation };
+    const scope = { monitor, topology: monitor.store.get(this.topology.id) ?? this.topology, operation };
     if (!this.#isManualOrDrill && !this.options.isPartOfRestart)
-      this.#remarks.push(...(await backUpKeysInUnownedSlots(task, this.#startingNodes)));
+      this.#remarks.push(...(await backUpKeysInUnownedSlots(scope, this.#startingNodes)));
     for (const { analyzer, steps } of this.options.isDrillFault ? [] : this.#plans) {
       const { topology } = analyzer;
       // A master copies nobody before we tell it to, so it can wake up first.
       const canBackUpAfterUnpause = ({ kind, node }: ShardStep): boolean =>
         kind === 'backUp' &&
         isPaused(analyzer.node(node)) &&
-        analyzer.memberById(node).follows === undefined &&
-        !topology.manual &&
+        analyzer.memberById(node).masterId === undefined &&
+        !topology.manualMode &&
         shardStepsOfKind(steps, 'follow').some((step) => step.node === node);
       this.#backUpLaterIds.push(...steps.filter(canBackUpAfterUnpause).map(({ node }) => node));
       const immediateSteps = steps.filter((step) => !canBackUpAfterUnpause(step));
@@ -225,8 +228,8 @@ export class TopologyStarter implements Task {
         await recordDataLossConsent(analyzer, analyzer.node(node));
       for (const replica of shardStepsOfKind(steps, 'hold').map(({ node }) => analyzer.node(node))) {
         await operation.assertLockHeld?.();
-        this.#hasTakeDownRecords = true;
-        const hold = () => holdReplicaFromPromotion(monitor, topology, replica);
+        this.#hasShutdownRecords = true;
+        const blockThisReplica = () => blockPromotion(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
           // The replica answers the queries that have waited for it before we can hold it back.
           if (isRunningOrPaused(replica) && topology.shape === 'sentinel' && !this.#postponesElection) {
@@ -234,10 +237,10 @@ export class TopologyStarter implements Task {
             await postponeSentinelFailover(monitor, topology);
           }
           // This comes second, because with the longer timeout a sentinel no longer takes a paused replica for down.
-          if (this.#sentinelGuard.isWatched) await refuseIfChosenForPromotion(analyzer, replica);
+          if (this.#sentinelGuard.startsUnderSentinels) await refuseIfChosenForPromotion(analyzer, replica);
           if (!isRunningOrPaused(replica)) await barPromotionAtNextStart(analyzer, replica);
-          this.#runAfterStart(replica.id, hold);
-        } else await hold();
+          this.#runAfterStart(replica.id, blockThisReplica);
+        } else await blockThisReplica();
       }
     }
     // A server rejects PING until it has loaded its data.
@@ -253,7 +256,7 @@ export class TopologyStarter implements Task {
           if (
             isMaster &&
             this.#clientGate.blocksClientsOf(node.id) &&
-            analyzer.shard.namedMasterId !== node.id
+            analyzer.shard.reportedMasterId !== node.id
           )
             this.#runAfterStart(node.id, () => this.#clientGate.waitUntilDemoted(node, operation));
         }
@@ -266,7 +269,7 @@ export class TopologyStarter implements Task {
   /** Runs when only the masters that come first have started. @throws LossNotAcceptedFailure, Failure, Cancelled */
   async assignRoles(): Promise<void> {
     const { monitor, operation } = this;
-    const { manual } = this.topology;
+    const { manualMode: manual } = this.topology;
     for (const { analyzer, steps } of this.#plans) {
       let promotedMaster: NodeSnapshot | undefined;
       for (const step of steps) {
@@ -291,9 +294,9 @@ export class TopologyStarter implements Task {
             infoAtPlanning: analyzer.pausedOrCutOffInfoOf(node.id),
             needsBackup: this.#backUpLaterIds.includes(node.id),
           };
-          const followTask = { monitor, topology: analyzer.topology, operation, node, ...backupFacts };
+          const followScope = { monitor, topology: analyzer.topology, operation, node, ...backupFacts };
           const actions = await prepareStartAsReplica(
-            followTask,
+            followScope,
             promotedMaster ?? analyzer.node(step.other),
           );
           this.#afterStartActions.unshift(...actions);
@@ -319,38 +322,39 @@ export class TopologyStarter implements Task {
     await this.#cancelPromotions(this.#sentinelGuard.startingDataNodesAmong(nodeIds));
     for (const { analyzer } of this.#plans)
       for (const node of analyzer.shard.nodes.filter(({ id }) => nodeIds.includes(id))) {
-        const startsAsMaster = !isRunningOrPaused(node) && analyzer.memberById(node.id).follows === undefined;
+        const startsAsMaster =
+          !isRunningOrPaused(node) && analyzer.memberById(node.id).masterId === undefined;
         if (startsAsMaster && this.idsToDemoteAfterStart.includes(node.id) && !this.options.isDrillFault)
-          await this.#clientGate.isolate(node);
+          await this.#clientGate.isolateBeforeStart(node);
         // The node's role is set while only we can reach it.
         else if (this.#isCutOff(node)) await this.#runAfterStartActions(node);
       }
   }
 
   /** The same task, with the topology as its nodes reply now. @throws Failure */
-  async #withFreshSnapshot(options?: { retry: boolean }): Promise<Task> {
+  async #withFreshSnapshot(options?: { retry: boolean }): Promise<TopologyOperationScope> {
     const { monitor, operation } = this;
-    return { monitor, topology: await monitor.query(this.topology.id, options), operation };
+    return { monitor, topology: await monitor.queryNodesOrThrow(this.topology.id, options), operation };
   }
 
   async #cancelPromotions(returningNodes: readonly NodeSnapshot[]): Promise<void> {
     const [firstNode] = returningNodes;
     if (!firstNode) return;
-    const task = await this.#withFreshSnapshot();
-    this.#remarks.push(...(await cancelStalledPromotions(task, firstNode)));
+    const scope = await this.#withFreshSnapshot();
+    this.#remarks.push(...(await cancelStalledPromotions(scope, firstNode)));
     // Beside a master that stays down, the order of a failover that was abandoned could get a held replica elected.
     const isElectionPostponed = this.#postponesElection;
     const master =
-      masterChosenBySentinels(task.topology) ??
-      (isElectionPostponed ? masterNamedBySentinels(task.topology) : undefined);
+      masterChosenBySentinels(scope.topology) ??
+      (isElectionPostponed ? masterReportedBySentinels(scope.topology) : undefined);
     if (!master) return;
     for (const node of returningNodes.filter(
       (one) => isPaused(one) && !this.idsToDemoteAfterStart.includes(one.id),
     )) {
-      const server = { ...task, node };
+      const server = { ...scope, node };
       const mayBecomeMaster =
-        node.id !== master.id && (isElectionPostponed || mayWakeAsMaster(node, task.topology));
-      if (mayBecomeMaster && !wasMasterBeforePause(server, await inspectNodeData(task.monitor, server)))
+        node.id !== master.id && (isElectionPostponed || mayWakeAsMaster(node, scope.topology));
+      if (mayBecomeMaster && !wasMasterBeforePause(server, await inspectNodeData(scope.monitor, server)))
         this.#afterUnpauseActions.push(() =>
           demoteIfWronglyPromoted(server, master).catch(rethrowAsFailure(roleNotSetMessage(node.name))),
         );
@@ -363,12 +367,12 @@ export class TopologyStarter implements Task {
 
   /** Runs right after some of the nodes were started. @throws Failure, Cancelled */
   async afterStart(nodeIds: readonly string[]): Promise<void> {
-    await settleAll(this.#afterUnpauseActions.splice(0).map((action) => action()));
+    await awaitAllThenThrow(this.#afterUnpauseActions.splice(0).map((action) => action()));
     const mustWaitFor = (id: string): boolean =>
-      this.#hasTakeDownRecords ||
+      this.#hasShutdownRecords ||
       this.#clientGate.blocksClientsOf(id) ||
       this.#plans.some(
-        ({ analyzer }) => this.topology.shape === 'sentinel' && analyzer.shard.namedMasterId === id,
+        ({ analyzer }) => this.topology.shape === 'sentinel' && analyzer.shard.reportedMasterId === id,
       ) ||
       [...this.idsToStartFirst, ...this.idsToStartBeforePromotion].includes(id) ||
       this.#afterStartActions.some(([one]) => one === id);
@@ -376,11 +380,11 @@ export class TopologyStarter implements Task {
       (node) => nodeIds.includes(node.id) && mustWaitFor(node.id) && !this.#isCutOff(node),
     );
     const initialize = (node: NodeSnapshot): Promise<void> =>
-      waitWithProgress(this.operation.step, text('Waiting for {0} to respond', node.name), async () => {
+      waitWithProgress(this.operation.reportStep, text('Waiting for {0} to respond', node.name), async () => {
         await this.#runAfterStartActions(node);
-        await this.#clientGate.open(node);
+        await this.#clientGate.admitClients(node);
       });
-    await settleAll(nodes.map(initialize));
+    await awaitAllThenThrow(nodes.map(initialize));
     await this.#sentinelGuard.waitUntilSentinelsSeeMaster(nodeIds);
   }
 
@@ -413,38 +417,41 @@ export class TopologyStarter implements Task {
       isPausedOrCutOff,
     );
     if (topology.shape !== 'cluster' && !this.#isManualOrDrill && wasAnyPausedOrCutOff) {
-      const task = await this.#withFreshSnapshot({ retry: true });
-      for (const node of task.topology.nodes)
-        if (nodeIds.includes(node.id)) await redirectFromOldMaster({ ...task, node });
+      const scope = await this.#withFreshSnapshot({ retry: true });
+      for (const node of scope.topology.nodes)
+        if (nodeIds.includes(node.id)) await repointReplicaToNewMaster({ ...scope, node });
     }
-    if (this.#postponesElection) await cancelableDelay(SENTINEL_NOTICE_DELAY_MS);
+    if (this.#postponesElection) await cancelableDelay(SENTINEL_INFO_REFRESH_WAIT_MS);
     // Anybody may start the replica later, as with a restart policy.
-    if (this.#sentinelGuard.isWatched)
+    if (this.#sentinelGuard.startsUnderSentinels)
       this.#remarks.push(...(await cancelStalledPromotions(await this.#withFreshSnapshot())));
     if (this.#nodesAtRiskOfFailover().length > 0)
       this.#remarks.push(...(await cancelSuspendedFailovers(this, nodeIds)));
   }
 
   /** Runs at the end, whatever happened. @returns all remarks @throws Failure */
-  async end(waitMs: number): Promise<Remark[]> {
+  async waitAndCleanUp(waitMs: number): Promise<Remark[]> {
     await this.#writeBlocks[Symbol.asyncDispose]();
     await this.#clientGate.end();
     // Without the lock, the holds may be those of an operation that is under way.
-    const hasRecords = this.#hasTakeDownRecords || this.#sentinelGuard.hasHolds;
-    if (!hasRecords || (this.#isUnpauseOnly && this.operation.withLock)) return this.#remarks;
+    const hasRecords = this.#hasShutdownRecords || this.#sentinelGuard.hasPromotionBlocks;
+    if (!hasRecords || (this.#isUnpauseOnly && this.operation.withDeferredLock)) return this.#remarks;
     const doesMasterStayDown = this.#plans.some(({ analyzer: { shard } }) =>
       shard.nodes.some(
         (node) =>
-          node.id === shard.namedMasterId && !isRunningAndConnected(node) && !this.nodeIds.includes(node.id),
+          node.id === shard.reportedMasterId &&
+          !isRunningAndConnected(node) &&
+          !this.nodeIds.includes(node.id),
       ),
     );
-    const holdRemarks = await releaseHolds(this, this.topology.id, {
+    const promotionBlockRemarks = await releasePromotionBlocks(this, this.topology.id, {
       waitMs: doesMasterStayDown ? 0 : waitMs,
-      upToDateReplicaIds: [...this.#sentinelGuard.heldReplicaIds, ...this.#idsKeptOverDiscardedData].filter(
-        (id) => !shardStepsOfKind(this.#steps, 'hold').some(({ node }) => node === id),
-      ),
+      upToDateReplicaIds: [
+        ...this.#sentinelGuard.promotionBlockedReplicaIds,
+        ...this.#idsKeptOverDiscardedData,
+      ].filter((id) => !shardStepsOfKind(this.#steps, 'hold').some(({ node }) => node === id)),
     });
-    return [...this.#remarks, ...holdRemarks];
+    return [...this.#remarks, ...promotionBlockRemarks];
   }
 
   /** Ids of the starting nodes in whose favor the user has given up the data of another. An earlier start may have held them. */
@@ -459,7 +466,7 @@ export class TopologyStarter implements Task {
   /** The nodes that a failover may have been under way for: data nodes beside live sentinels, and paused sentinels. */
   #nodesAtRiskOfFailover(): NodeSnapshot[] {
     const { nodes, shape } = this.topology;
-    const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
+    const isSentinel = ({ intendedRole: intended }: NodeSnapshot): boolean => intended === 'sentinel';
     const upNodes = nodes.filter(isRunningOrPaused);
     if (
       shape !== 'sentinel' ||
@@ -477,8 +484,8 @@ export class TopologyStarter implements Task {
     const actions = this.#afterStartActions.flatMap(([id, action]) => (id === node.id ? [action] : []));
     for (let deadline = performance.now() + NODE_RETURN_TIMEOUT_MS; ; await cancelableDelay(20))
       try {
-        await this.#clientGate.renewPause(node);
-        await (await monitor.connectionTo(node.id)).batch([['PING']]);
+        await this.#clientGate.renewWritePause(node);
+        await (await monitor.connectionTo(node.id)).runAllSettled([['PING']]);
         const warnings: (Text | undefined)[] = [];
         for (const action of actions) warnings.push(await action());
         for (const what of warnings)
@@ -487,8 +494,8 @@ export class TopologyStarter implements Task {
       } catch (error) {
         if (!isServerRequestError(error)) throw error;
         // Its image has no program through which we could reach it from inside.
-        if (error instanceof NoRoute && error.how === 'unreachable' && !isRunningOrPaused(node))
-          await this.#clientGate.open(node);
+        if (error instanceof NoRouteError && error.failureKind === 'unreachable' && !isRunningOrPaused(node))
+          await this.#clientGate.admitClients(node);
         if (isLoadingError(error)) deadline = performance.now() + NODE_RETURN_TIMEOUT_MS;
         else if ((await monitor.readExitReason(node)) !== undefined) return;
         const isRefused = error instanceof ServerError && !isLoadingError(error);

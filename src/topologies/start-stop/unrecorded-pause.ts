@@ -16,26 +16,26 @@ import {
   requireContainer,
 } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { hasAutomaticFailover } from '../holds/holds';
 import { stopMasterFirstAdvice } from '../newest-copy/describe-loss';
 import { findShards } from '../newest-copy/find-shards';
 import {
   inspectNodeData,
   type NodeDataInspection,
-  readFreezeRecord,
   readFullInfo,
+  readPausedContainerRecord,
 } from '../newest-copy/read-member';
 import type { NodeInTopology } from '../nodes/node-handle';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
 import { rethrowAsFailure } from '../nodes/server-errors';
-import type { Task } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
-import { confirmKilled } from '../verify/node-states';
+import { awaitAllThenThrow } from '../nodes/wait';
+import { hasAutomaticFailover } from '../promotion-blocks/promotion-blocks';
+import { confirmNodesKilled } from '../verify/node-states';
 import { endContainerIsolation, isolateContainer } from './isolation';
 import { saveRdbWithoutWritePause } from './stopping-server';
 
 /** A paused node, and the running master of its shard. */
-export interface PausedNodeTask extends Task, NodeInTopology {
+export interface PausedNodeScope extends TopologyOperationScope, NodeInTopology {
   readonly master: NodeSnapshot;
   readonly inspection: NodeDataInspection;
 }
@@ -46,20 +46,20 @@ export interface PausedNodeTask extends Task, NodeInTopology {
  * @throws LossNotAcceptedFailure, Failure
  */
 export async function findMastersReplacedWhilePaused(
-  task: Task,
+  scope: TopologyOperationScope,
   nodeIds: readonly string[],
-): Promise<PausedNodeTask[]> {
-  const { monitor, operation } = task;
+): Promise<PausedNodeScope[]> {
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  const pausedNodes = (monitor.store.get(task.topology.id)?.nodes ?? []).filter(
-    (node) => nodeIds.includes(node.id) && node.intended !== 'sentinel' && isPaused(node),
+  const pausedNodes = (monitor.store.get(scope.topology.id)?.nodes ?? []).filter(
+    (node) => nodeIds.includes(node.id) && node.intendedRole !== 'sentinel' && isPaused(node),
   );
-  const records = await settleAll(pausedNodes.map((node) => readFreezeRecord(engine, node)));
+  const records = await awaitAllThenThrow(pausedNodes.map((node) => readPausedContainerRecord(engine, node)));
   const unrecordedIds = pausedNodes.filter((_, i) => !records[i]).map(({ id }) => id);
   if (unrecordedIds.length === 0) return [];
-  const topology = await monitor.query(task.topology.id);
-  const replacedMasters: PausedNodeTask[] = [];
-  for (const { nodes, namedMasterId } of await findShards(monitor, topology)) {
+  const topology = await monitor.queryNodesOrThrow(scope.topology.id);
+  const replacedMasters: PausedNodeScope[] = [];
+  for (const { nodes, reportedMasterId: namedMasterId } of await findShards(monitor, topology)) {
     const master = nodes.find(
       (one) => observedRole(one) === 'master' && (namedMasterId ?? one.id) === one.id,
     );
@@ -78,7 +78,7 @@ export async function findMastersReplacedWhilePaused(
 /** The other nodes remember the node's last role. Without them, its log or its configuration tells. */
 export function wasMasterBeforePause(
   { node, topology }: NodeInTopology,
-  { history, startup }: NodeDataInspection,
+  { loggedHistory: history, startup }: NodeDataInspection,
 ): boolean {
   const peer = topology.nodes.flatMap(clusterPeersOf).find(({ ip, port }) => isNodeAtAddress(node, ip, port));
   return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.likelyReplicaOf === undefined);
@@ -88,12 +88,12 @@ export function wasMasterBeforePause(
  * If its master has restarted empty, for example, a replica copies that within moments of waking up.
  * @throws LossNotAcceptedFailure, Failure
  */
-async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
+async function refuseOverwrite(pausedNode: PausedNodeScope): Promise<void> {
   const { monitor, topology, operation, node, master, inspection } = pausedNode;
   const engine = await monitor.connect();
   const readStartTime = async (target: NodeSnapshot): Promise<number> =>
     Date.parse((await inspectContainer(engine, requireContainer(target).id)).State.StartedAt);
-  const replication = master.answer.kind === 'data' ? master.answer.replication : undefined;
+  const replication = master.pollResult.kind === 'data' ? master.pollResult.replication : undefined;
   const isListedAsReplica = replication?.replicas?.some(({ ip, port }) => isNodeAtAddress(node, ip, port));
   if (isListedAsReplica || (await readStartTime(master)) < (await readStartTime(node))) return;
   const info = await readFullInfo(monitor, master).catch(
@@ -101,8 +101,10 @@ async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
   );
   const masterInspection = await inspectNodeData(monitor, { node: master, topology });
   const masterCopy = dataCopyOfRunningServer(info, { ...masterInspection, stopRecord: undefined });
-  const links = [...masterCopy.links, ...(inspection.history?.links ?? [])];
-  const hasAllWrites = inspection.history?.endsAt.some((end) => hasReachedPosition(masterCopy, end, links));
+  const links = [...masterCopy.positionLinks, ...(inspection.loggedHistory?.positionLinks ?? [])];
+  const hasAllWrites = inspection.loggedHistory?.endsAt.some((end) =>
+    hasReachedPosition(masterCopy, end, links),
+  );
   if (hasAllWrites || (info.get('aof_enabled') === '1' && masterCopy.content === 'data')) return;
   if (inspection.files?.kind === 'aof' && inspection.files.content === 'blank') return;
   assertLossAccepted(
@@ -124,7 +126,7 @@ async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
  * @returns no remark if it has to be unpaused after all, which the user has then accepted
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
-export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Remark[]> {
+export async function killReplacedMaster(pausedNode: PausedNodeScope): Promise<Remark[]> {
   const { monitor, operation, node, master, inspection } = pausedNode;
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
@@ -141,7 +143,7 @@ export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Re
     return [];
   }
   await operation.assertLockHeld?.();
-  operation.step(text('Restarting {0} as a replica of {1}', node.name, master.name));
+  operation.reportStep(text('Restarting {0} as a replica of {1}', node.name, master.name));
   const hasWritesOnDisk = inspection.files?.kind === 'aof';
   if (!hasWritesOnDisk && (await isolateContainer(engine, pausedNode))) await saveInIsolation(monitor, node);
   else if (!hasWritesOnDisk) {
@@ -149,7 +151,7 @@ export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Re
     assertLossAccepted(operation, [replacedMessage, loss], text('It stays paused.'));
   }
   await killContainer(engine, id, 'SIGKILL');
-  await confirmKilled({ monitor, operation: { ...operation, signal: NEVER_ABORTED } }, [node.id]);
+  await confirmNodesKilled({ monitor, operation: { ...operation, signal: NEVER_ABORTED } }, [node.id]);
   await endContainerIsolation(engine, [id]);
   const restartedMessage = text(
     'It was restarted as a replica, because it would have accepted the writes that were waiting for it, and then discarded them. Settings that it had only in memory are gone.',
@@ -162,7 +164,7 @@ export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Re
 /** The server runs the writes that have waited, but its replies never leave the container. @throws Failure */
 async function saveInIsolation(monitor: ServerAndContainerAccess, node: NodeSnapshot): Promise<void> {
   await unpauseContainer(await monitor.connect(), requireContainer(node).id);
-  await monitor.relist();
+  await monitor.relistTopologies();
   await saveRdbWithoutWritePause(monitor, node).catch(
     rethrowAsFailure(text('{0} could not save its data, so it stays cut off from its network', node.name)),
   );

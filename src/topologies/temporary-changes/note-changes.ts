@@ -5,7 +5,7 @@
  */
 
 import { removeChangeNote, writeChangeNote } from '../../core/docker/records/change-notes';
-import { takeWorkLease } from '../../core/locks/work-lease';
+import { takeOperationLease } from '../../core/locks/operation-lease';
 import { requireTopologyExists, warnOnError } from '../../core/model/failure';
 import {
   type SettingsSavedBeforeRestart,
@@ -22,7 +22,7 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { timeLimits } from '../../core/time-limits';
 import { type ConnectedServer, queryConfigValue, queryInfo } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import {
   describeUndoProblems,
   findChangedNode,
@@ -40,22 +40,22 @@ export interface TemporaryChangesHandle extends AsyncDisposable {
    */
   undo(): Promise<NodeUndoResult[]>;
   /** Leaves the note to the next command. */
-  abandon(): Promise<void>;
+  leaveForLaterUndo(): Promise<void>;
   /** Removes the note without undoing anything, for changes that have ended with their server. @throws Failure */
   discardNote(): Promise<void>;
 }
 
 export const NO_TEMPORARY_CHANGES: TemporaryChangesHandle = {
   undo: async () => [],
-  abandon: async () => {},
+  leaveForLaterUndo: async () => {},
   discardNote: async () => {},
   [Symbol.asyncDispose]: async () => {},
 };
 
 interface ChangeNoteOptions {
   /** The caller's work lease, if it has one that outlasts the changes. */
-  readonly creator?: string | undefined;
-  readonly saved?: SettingsSavedBeforeRestart | undefined;
+  readonly creatorLease?: string | undefined;
+  readonly savedSettings?: SettingsSavedBeforeRestart | undefined;
 }
 
 /**
@@ -66,13 +66,13 @@ interface ChangeNoteOptions {
 export async function recordTemporaryChanges(
   monitor: ServerAndContainerAccess,
   changes: readonly TemporaryChange[],
-  { creator, saved }: ChangeNoteOptions = {},
+  { creatorLease: creator, savedSettings: saved }: ChangeNoteOptions = {},
 ): Promise<TemporaryChangesHandle> {
   if (changes.length === 0) return NO_TEMPORARY_CHANGES;
   const engine = await monitor.connect();
   const noteLocation = requireTopologyExists(findChangeNoteLocation(monitor, changes));
   const topology = noteLocation.topology.id;
-  const lease = creator ? undefined : await takeWorkLease(engine, topology, monitor.log);
+  const lease = creator ? undefined : await takeOperationLease(engine, topology, monitor.log);
   const content = { topology, at: monitor.now(), creator: creator ?? lease?.creator, changes };
   let note: TemporaryChangeNote | undefined;
   try {
@@ -89,13 +89,13 @@ export async function recordTemporaryChanges(
   const undoPendingNote = async (pendingNote: TemporaryChangeNote): Promise<NodeUndoResult[]> => {
     // A node may have been started or unpaused since the last listing.
     if (changes.some((one) => findChangedNode(monitor, one)?.node.container?.state !== 'running'))
-      await monitor.relist();
-    return undoChangeNote(monitor, pendingNote, { hasOperationEnded: false, saved });
+      await monitor.relistTopologies();
+    return undoChangeNote(monitor, pendingNote, { hasOperationEnded: false, savedSettings: saved });
   };
   const undo = async (): Promise<NodeUndoResult[]> => (await finishOnce(undoPendingNote)) ?? [];
   return {
     undo,
-    abandon: () => finishOnce(async () => {}),
+    leaveForLaterUndo: () => finishOnce(async () => {}),
     discardNote: () => finishOnce((pendingNote) => removeChangeNote(engine, pendingNote)),
     async [Symbol.asyncDispose](): Promise<void> {
       const results = await undo().catch(warnOnError(monitor.log, 'undoing temporary changes'));
@@ -139,7 +139,7 @@ export async function changeSettingsTemporarily(
   const runOnEachNode = <T>(
     action: (node: NodeSnapshot, server: ConnectedServer) => Promise<T[]>,
   ): Promise<T[]> =>
-    settleAll(
+    awaitAllThenThrow(
       nodes.map(async (node) => {
         try {
           using connection = openDedicatedConnection(monitor, node);
@@ -179,6 +179,6 @@ export async function recordSettingsBeforeRestart(
   const runId = (await queryInfo(server, 'server')).get('run_id');
   const savedSettings = await readSettingsToSave(monitor, node, server);
   return recordTemporaryChanges(monitor, [{ kind: 'restart', ...toChangedNode(node), runId }], {
-    saved: savedSettings,
+    savedSettings,
   });
 }

@@ -22,7 +22,7 @@ import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interf
 import { endClientLockout } from '../lockout/admit-clients';
 import { type NodeInTopology as ListedNode, openDedicatedConnection } from '../nodes/node-handle';
 import { isExpectedError } from '../nodes/server-errors';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { type RestoredSettings, restoreSettingsAfterRestart, withoutPlaintextPassword } from './undo-restart';
 import { undoSettingChanges } from './undo-setting';
 
@@ -31,23 +31,23 @@ export interface NodeUndoResult {
   readonly node: NodeSnapshot;
   readonly changes: readonly TemporaryChange[];
   /** The names of the settings that were set back. */
-  readonly settings?: readonly string[];
+  readonly undoneSettingNames?: readonly string[];
   /** Whether clients were still locked out. */
   readonly wereClientsLockedOut?: boolean;
-  readonly restart?: RestoredSettings | undefined;
+  readonly restoredSettings?: RestoredSettings | undefined;
   /** Set if the changes are still to be undone. */
   readonly isPending?: boolean;
   /** Why the changes are still pending. Undefined if the node is stopped. */
-  readonly problem?: string | Text | undefined;
+  readonly pendingReason?: string | Text | undefined;
 }
 
 export interface UndoChangesOptions {
   /** Whether the operation that made the changes has ended. */
   readonly hasOperationEnded: boolean;
   /** The settings to restore after a restart; read from the note if missing. */
-  readonly saved?: SettingsSavedBeforeRestart | undefined;
+  readonly savedSettings?: SettingsSavedBeforeRestart | undefined;
   /** The ids of the nodes that the caller has just started. */
-  readonly started?: readonly string[] | undefined;
+  readonly justStartedIds?: readonly string[] | undefined;
 }
 
 export function findChangedNode(
@@ -86,9 +86,9 @@ export async function undoChangeNote(
   const noteLocation = findChangeNoteLocation(monitor, changes);
   const hasSavedSettingsFile = noteLocation && changes.some(({ kind }) => kind === 'restart');
   const savedSettings =
-    options.saved ??
+    options.savedSettings ??
     (hasSavedSettingsFile ? await readSavedSettingsOfNote(engine, noteLocation, note) : undefined);
-  const results = await undoTemporaryChanges(monitor, changes, note.at, { ...options, saved: savedSettings });
+  const results = await undoTemporaryChanges(monitor, changes, note.at, { ...options, savedSettings });
   const pendingChanges = changes.filter(
     (change) => !results.some((result) => !result.isPending && result.changes.includes(change)),
   );
@@ -143,7 +143,7 @@ export function undoTemporaryChanges(
   options: UndoChangesOptions,
 ): Promise<NodeUndoResult[]> {
   const byNode = Map.groupBy(changes, (change) => findChangedNode(monitor, change)?.node);
-  return settleAll(
+  return awaitAllThenThrow(
     [...byNode].flatMap(([node, nodeChanges]) =>
       node ? undoChangesOnNode(monitor, node, nodeChanges, notedAt, options) : [],
     ),
@@ -155,11 +155,11 @@ async function undoChangesOnNode(
   node: NodeSnapshot,
   changes: readonly TemporaryChange[],
   notedAt: number,
-  { hasOperationEnded, saved, started = [] }: UndoChangesOptions,
+  { hasOperationEnded, savedSettings: saved, justStartedIds: started = [] }: UndoChangesOptions,
 ): Promise<NodeUndoResult> {
   const state = node.container?.state;
   if (state !== 'running')
-    return { node, changes, isPending: true, problem: state === 'paused' ? text('paused') : undefined };
+    return { node, changes, isPending: true, pendingReason: state === 'paused' ? text('paused') : undefined };
   try {
     using connection = openDedicatedConnection(monitor, node);
     const server = { name: node.name, connection };
@@ -172,8 +172,8 @@ async function undoChangesOnNode(
         node,
         server,
         change: restartChange,
-        saved,
-        at: notedAt,
+        savedSettings: saved,
+        savedAtMs: notedAt,
         hasOperationEnded,
         isJustStarted,
       }));
@@ -185,19 +185,19 @@ async function undoChangesOnNode(
     return {
       node,
       changes,
-      settings: restoredSettingNames,
+      undoneSettingNames: restoredSettingNames,
       wereClientsLockedOut,
-      restart: restoredAfterRestart,
+      restoredSettings: restoredAfterRestart,
     };
   } catch (error) {
     if (!isExpectedError(error)) throw error;
-    return { node, changes, isPending: true, problem: errorMessage(error) };
+    return { node, changes, isPending: true, pendingReason: errorMessage(error) };
   }
 }
 
 /** A sentence for each node that runs or is paused, and still has its changes. */
 export const describeUndoProblems = (results: readonly NodeUndoResult[]): Text[] =>
-  results.flatMap(({ node, changes, problem }) => {
+  results.flatMap(({ node, changes, pendingReason: problem }) => {
     if (problem === undefined) return [];
     return changes.some(({ kind }) => kind === 'lockout')
       ? text(
@@ -213,8 +213,8 @@ export const describeUndoProblems = (results: readonly NodeUndoResult[]): Text[]
   });
 
 /** A sentence about the settings and users that a restarted server has rejected. */
-export function describeRefusedSettings({ node, restart }: NodeUndoResult): Text[] {
-  const list = restart?.refused.map(({ name, why }) => `${name} (${why})`).join(', ');
+export function describeRefusedSettings({ node, restoredSettings: restart }: NodeUndoResult): Text[] {
+  const list = restart?.refusedSettings.map(({ name, why }) => `${name} (${why})`).join(', ');
   return list
     ? [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)]
     : [];

@@ -40,7 +40,7 @@ export async function undoLeftoverChanges(
     else if (await hasOperationEnded(monitor, note)) leftoverVolumes.push(note.volume);
   }
   if (leftoverVolumes.length === 0) return [];
-  await monitor.relist();
+  await monitor.relistTopologies();
   const results: NodeUndoResult[] = [];
   // An operation that has finished since its note was read has no lease any more, like one that was killed.
   for (const note of (await readChangeNotes(engine)).filter(({ volume }) =>
@@ -48,12 +48,12 @@ export async function undoLeftoverChanges(
   )) {
     const noteResults = await undoChangeNote(monitor, note, {
       hasOperationEnded: true,
-      started: justStartedIds,
+      justStartedIds,
     });
     // A paused node is reported only once: the note has no creator after the first attempt.
     results.push(...noteResults.filter(({ node }) => node.container?.state !== 'paused' || note.creator));
   }
-  await monitor.relist();
+  await monitor.relistTopologies();
   const problems = describeUndoProblems(results);
   const wereClientsAdmitted =
     problems.length === 0 && results.some(({ wereClientsLockedOut }) => wereClientsLockedOut);
@@ -71,11 +71,12 @@ async function hasOperationEnded(
 ): Promise<boolean> {
   const { creator, topology } = note;
   if (creator === undefined || hasVolumeCreatorExited(note)) return true;
-  const hasWorkEnded = async (): Promise<boolean> => (await monitor.readWorkEndedCheck(topology))(creator);
-  if (!(await hasWorkEnded())) return false;
-  if ((await listLeaseVolumes(await monitor.connect(), creator)).length > 0) return hasWorkEnded();
+  const hasOwningOperationEnded = async (): Promise<boolean> =>
+    (await monitor.readOperationEndedCheck(topology))(creator);
+  if (!(await hasOwningOperationEnded())) return false;
+  if ((await listLeaseVolumes(await monitor.connect(), creator)).length > 0) return hasOwningOperationEnded();
   await cancelableDelay(LEASE_RENEWAL_GRACE_MS, NEVER_ABORTED);
-  return hasWorkEnded();
+  return hasOwningOperationEnded();
 }
 
 /** Nothing else removes the note of a discovered topology whose containers the user has removed. */
@@ -99,7 +100,7 @@ const describeClientsAdmitted = (topology: string, isIncomplete: boolean): Text 
 
 /** Nodes with the same settings share a sentence. */
 export function describeUndoneSettings(results: readonly NodeUndoResult[]): Text[] {
-  const bySettings = Map.groupBy(results, ({ settings = [] }) => settings.join(', '));
+  const bySettings = Map.groupBy(results, ({ undoneSettingNames: settings = [] }) => settings.join(', '));
   const messages = [...bySettings].flatMap(([settings, nodes]) =>
     settings === ''
       ? []
@@ -113,7 +114,7 @@ export function describeUndoneSettings(results: readonly NodeUndoResult[]): Text
 }
 
 function describeRestart(result: NodeUndoResult): Text[] {
-  const { restored = [], possiblyIntended = [] } = result.restart ?? {};
+  const { restoredNames: restored = [], possiblyUserChangedNames = [] } = result.restoredSettings ?? {};
   const { name } = result.node;
   const restoredMessage = text(
     'An interrupted operation had made {0} lose settings that were only set at run time. It has them again: {1}.',
@@ -123,11 +124,11 @@ function describeRestart(result: NodeUndoResult): Text[] {
   const unchangedMessage = text(
     '{0} was reconfigured after an interrupted operation had stopped it, so these were not set back to what they were before: {1}.',
     name,
-    possiblyIntended.join(', '),
+    possiblyUserChangedNames.join(', '),
   );
   return [
     ...(restored.length > 0 ? [restoredMessage] : []),
-    ...(possiblyIntended.length > 0 ? [unchangedMessage] : []),
+    ...(possiblyUserChangedNames.length > 0 ? [unchangedMessage] : []),
     ...describeRefusedSettings(result),
   ];
 }

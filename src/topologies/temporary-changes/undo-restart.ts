@@ -15,7 +15,7 @@ import type {
   SettingsSavedBeforeRestart,
   TemporaryRestartChange,
 } from '../../core/model/observed/change-note';
-import { FAILOVER_HOLD_VALUES } from '../../core/model/observed/hold';
+import { PROMOTION_BLOCK_VALUES } from '../../core/model/observed/promotion-block';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/monitor-interfaces';
@@ -63,9 +63,9 @@ export interface RestartedNode {
   readonly node: NodeSnapshot;
   readonly server: ConnectedServer;
   readonly change: TemporaryRestartChange;
-  readonly saved: SettingsSavedBeforeRestart;
+  readonly savedSettings: SettingsSavedBeforeRestart;
   /** When the settings were saved, ms since 1970. */
-  readonly at: number;
+  readonly savedAtMs: number;
   /** Whether the operation that saved the settings has ended, so that the user may have changed the node since. */
   readonly hasOperationEnded: boolean;
   /** Whether the caller has just started the server, so that any CONFIG SET since then was ours. */
@@ -74,10 +74,10 @@ export interface RestartedNode {
 
 /** Names of settings, and `user NAME` or `role NAME`. */
 export interface RestoredSettings {
-  readonly restored: readonly string[];
-  readonly refused: readonly { readonly name: string; readonly why: string }[];
+  readonly restoredNames: readonly string[];
+  readonly refusedSettings: readonly { readonly name: string; readonly why: string }[];
   /** These differ from before the restart, but may have been changed on purpose since. */
-  readonly possiblyIntended: readonly string[];
+  readonly possiblyUserChangedNames: readonly string[];
 }
 
 /**
@@ -88,17 +88,17 @@ export async function restoreSettingsAfterRestart(
   monitor: EngineAccess,
   restartedNode: RestartedNode,
 ): Promise<RestoredSettings> {
-  const { node, server, change, saved, hasOperationEnded } = restartedNode;
+  const { node, server, change, savedSettings: saved, hasOperationEnded } = restartedNode;
   const { connection } = server;
   if ((await queryInfo(server, 'server')).get('run_id') === change.runId)
-    return { restored: [], refused: [], possiblyIntended: [] };
+    return { restoredNames: [], refusedSettings: [], possiblyUserChangedNames: [] };
   const settingsBefore: ServerSettings = {
     config: saved.config && new Map(Object.entries(saved.config)),
     users: saved.users && new Map(Object.entries(saved.users)),
   };
-  const { toRestore, possiblyIntended } = hasOperationEnded
+  const { toRestore, possiblyUserChangedNames } = hasOperationEnded
     ? await withoutLaterChanges(monitor, restartedNode, settingsBefore)
-    : { toRestore: settingsBefore, possiblyIntended: [] };
+    : { toRestore: settingsBefore, possiblyUserChangedNames: [] };
   // A new container may have another address, from which its start script has derived the identity settings.
   const isSkipped = (name: string): boolean =>
     (hasOperationEnded || node.container?.id !== change.container) && isIdentitySetting(name);
@@ -110,18 +110,22 @@ export async function restoreSettingsAfterRestart(
     { ...toRestore, users: undefined },
     (name) => !mustApplyFirst(name),
   );
-  const { changed, refused } = await applyServerSettings(connection, toRestore, isSkipped);
+  const { changedNames: changed, rejectedSettings: refused } = await applyServerSettings(
+    connection,
+    toRestore,
+    isSkipped,
+  );
   return {
-    restored: [...firstPass.changed, ...changed],
-    refused,
-    possiblyIntended: possiblyIntended.filter((name) => !isSkipped(name)),
+    restoredNames: [...firstPass.changedNames, ...changed],
+    refusedSettings: refused,
+    possiblyUserChangedNames: possiblyUserChangedNames.filter((name) => !isSkipped(name)),
   };
 }
 
 /** Whether a start has set this setting on purpose: a hold, or the login for a new master. */
 const isSetByStart = (name: string, before: string | undefined, current: string | undefined): boolean =>
-  Object.entries(FAILOVER_HOLD_VALUES).some(
-    ([setting, heldValue]) => setting === name && heldValue === current,
+  Object.entries(PROMOTION_BLOCK_VALUES).some(
+    ([setting, blockingValue]) => setting === name && blockingValue === current,
   ) ||
   (/^master(auth|user)$/.test(name) && before === '');
 
@@ -131,9 +135,9 @@ const isSetByStart = (name: string, before: string | undefined, current: string 
  */
 async function withoutLaterChanges(
   monitor: EngineAccess,
-  { node, server, saved, at, isJustStarted }: RestartedNode,
+  { node, server, savedSettings: saved, savedAtMs: at, isJustStarted }: RestartedNode,
   settingsBefore: ServerSettings,
-): Promise<{ toRestore: ServerSettings; possiblyIntended: string[] }> {
+): Promise<{ toRestore: ServerSettings; possiblyUserChangedNames: string[] }> {
   const [currentSettings, commandStats, configHashes] = await Promise.all([
     readServerSettings(server.connection),
     queryInfo(server, 'commandstats'),
@@ -154,7 +158,7 @@ async function withoutLaterChanges(
     Boolean(aclFile && (await wasFileWrittenSince(monitor, node, posix.resolve(folder, aclFile), at)));
   const areSettingsChanged = wasSent('config', 'set');
 
-  const possiblyIntended: string[] = [];
+  const possiblyUserChangedNames: string[] = [];
   const config = new Map<string, string>();
   for (const name of differingSettingNames(settingsBefore, currentSettings)) {
     const value = settingsBefore.config?.get(name);
@@ -163,7 +167,7 @@ async function withoutLaterChanges(
       isSetByStart(canonicalDirectiveName(name), value, currentSettings.config?.get(name))
     )
       continue;
-    if (areSettingsChanged) possiblyIntended.push(name);
+    if (areSettingsChanged) possiblyUserChangedNames.push(name);
     else config.set(name, value ?? '');
   }
   const users = currentSettings.users && new Map(currentSettings.users);
@@ -172,9 +176,9 @@ async function withoutLaterChanges(
     const isDefault = name === 'default';
     if (isEditedInFile(aclEntryName(name)) || (isDefault && isEditedInFile('requirepass'))) continue;
     if (areUsersChanged || (isDefault && areSettingsChanged)) {
-      if (rules) possiblyIntended.push(aclEntryName(name));
+      if (rules) possiblyUserChangedNames.push(aclEntryName(name));
     } else if (rules) users?.set(name, rules);
     else users?.delete(name);
   }
-  return { toRestore: { config, users }, possiblyIntended };
+  return { toRestore: { config, users }, possiblyUserChangedNames };
 }

@@ -11,16 +11,16 @@ import { type ConnectedServer, queryConfigValue, queryInfo } from '../nodes/keys
 /** How far the time of a file may be off: engines round it, and their clock is only roughly known. */
 const FILE_TIME_TOLERANCE_MS = 3000;
 
-/** @param since ms since 1970 @throws Failure */
+/** @param sinceMs ms since 1970 @throws Failure */
 export async function wasFileWrittenSince(
   monitor: EngineAccess,
   node: NodeSnapshot,
   path: string,
-  since: number,
+  sinceMs: number,
 ): Promise<boolean> {
   const engine = await monitor.connect();
   const file = await statContainerFile(engine, requireContainer(node).id, path);
-  return file !== undefined && engine.toLocalTime(file.changedAt) >= since - FILE_TIME_TOLERANCE_MS;
+  return file !== undefined && engine.toLocalTime(file.modifiedAt) >= sinceMs - FILE_TIME_TOLERANCE_MS;
 }
 
 /**

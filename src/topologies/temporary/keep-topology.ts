@@ -2,10 +2,10 @@ import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
 import {
   readTemporaryTopologies,
-  removeRunPin,
+  removeRunMarkerContainer,
   removeTemporaryMarkers,
 } from '../../core/docker/records/temporary-marks';
-import { type Lease, LeaseTaken } from '../../core/locks/lease';
+import { type Lease, LeaseTakenError } from '../../core/locks/lease';
 import { requireTopologyExists } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -28,7 +28,7 @@ export async function makeTopologyPermanent(
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<void> {
-  if (!topology.temporary) return;
+  if (!topology.temporaryState) return;
   const { id, name } = topology;
   const engine = await monitor.connect();
   const { lease } = await waitUntil(
@@ -36,7 +36,7 @@ export async function makeTopologyPermanent(
     () => tryTakeLease(engine, topology, operation),
     {
       signal: operation.signal,
-      step: operation.step,
+      reportStep: operation.reportStep,
       timeoutMs: scaleTimeout(LEASE_WAIT_TIMEOUT_MS),
     },
   );
@@ -45,7 +45,7 @@ export async function makeTopologyPermanent(
     if ((await readTemporaryTopologies(engine)).has(id)) {
       const what = text('{0} is now a permanent topology, so later runs will not reuse or remove it', name);
       await removeTemporaryMarkers(engine, id);
-      await removeRunPin(engine, id);
+      await removeRunMarkerContainer(engine, id);
       await lease.assertHeld();
       (operation.onRemark ?? notify)(what);
       activity.addEvent(id, { severity: 'info', what, nodes: [] });
@@ -53,7 +53,7 @@ export async function makeTopologyPermanent(
   } finally {
     await lease.release();
   }
-  await monitor.relist();
+  await monitor.relistTopologies();
   if (topology.nodes.length > 0) requireTopologyExists(monitor.store.get(id));
 }
 
@@ -61,13 +61,13 @@ export async function makeTopologyPermanent(
 async function tryTakeLease(
   engine: Engine,
   { id, name }: TopologySnapshot,
-  { signal, step }: OperationContext,
+  { signal, reportStep: step }: OperationContext,
 ): Promise<{ readonly lease?: Lease } | ConditionNotMet> {
   const onWait = (): void => step(text('Checking whether a run still uses {0}', name));
   try {
     return { lease: await takeOverRunLease(engine, id, 'keep', { signal, onWaitForHolder: onWait }) };
   } catch (error) {
-    if (!(error instanceof LeaseTaken)) throw error;
+    if (!(error instanceof LeaseTakenError)) throw error;
     return error.holder === RUN_LEASE_HOLDER
       ? {}
       : new ConditionNotMet('another process is removing or keeping it');

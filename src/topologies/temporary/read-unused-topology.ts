@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
-import { readReuseOffers } from '../../core/docker/records/reuse-offers';
-import { LeaseTaken } from '../../core/locks/lease';
+import { readIdleMarkers } from '../../core/docker/records/idle-markers';
+import { LeaseTakenError } from '../../core/locks/lease';
 import { errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { createNodeHandles } from '../nodes/node-handle';
@@ -18,34 +18,34 @@ export async function withUncountedReads<T>(
   topology: TopologySnapshot,
   read: () => Promise<T>,
 ): Promise<T> {
-  if (topology.temporary !== 'reusable') return read();
+  if (topology.temporaryState !== 'reusable') return read();
   const engine = await monitor.connect();
-  const readOfferVolume = async (): Promise<string | undefined> =>
-    (await readReuseOffers(engine)).find((offer) => offer.topology === topology.id)?.volume;
+  const readIdleMarkerVolume = async (): Promise<string | undefined> =>
+    (await readIdleMarkers(engine)).find((idleMarker) => idleMarker.topology === topology.id)?.volume;
   /** The next run checks the topology itself, and says why it replaces it. */
   const logExpectedError = (error: unknown): undefined => {
-    if (!(error instanceof LeaseTaken || isExpectedError(error))) throw error;
+    if (!(error instanceof LeaseTakenError || isExpectedError(error))) throw error;
     log.info(`reads from ${topology.name} stay in its statistics: ${errorMessage(error)}`);
   };
-  const readOfferIfUntouched = async (): Promise<string | undefined> => {
-    const offerVolume = await readOfferVolume();
+  const readIdleMarkerIfUntouched = async (): Promise<string | undefined> => {
+    const idleMarkerVolume = await readIdleMarkerVolume();
     await assertDataUntouched(await createNodeHandles(monitor, topology));
-    return offerVolume;
+    return idleMarkerVolume;
   };
-  const clearReadStatistics = async (offerVolume: string): Promise<void> => {
+  const clearReadStatistics = async (idleMarkerVolume: string): Promise<void> => {
     const lease = await takeOverRunLease(engine, topology.id, 'read');
     try {
       // Otherwise, a run has used the topology meanwhile, or it has become permanent.
-      if ((await readOfferVolume()) === offerVolume)
+      if ((await readIdleMarkerVolume()) === idleMarkerVolume)
         await clearReadsFromStatistics(await createNodeHandles(monitor, topology));
     } finally {
       await lease.release();
     }
   };
-  const offer = await readOfferIfUntouched().catch(logExpectedError);
+  const idleMarker = await readIdleMarkerIfUntouched().catch(logExpectedError);
   try {
     return await read();
   } finally {
-    if (offer !== undefined) await clearReadStatistics(offer).catch(logExpectedError);
+    if (idleMarker !== undefined) await clearReadStatistics(idleMarker).catch(logExpectedError);
   }
 }

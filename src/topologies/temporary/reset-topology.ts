@@ -10,7 +10,7 @@ import { text } from '../../core/model/text';
 import { asArray } from '../../core/model/util/json';
 import type { RedisReply } from '../../core/redis/reply';
 import { isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
-import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { checkContainersRunning, runReadinessChecks } from '../verify/verify-topology';
 
 export interface RunningTopology {
@@ -19,7 +19,7 @@ export interface RunningTopology {
 }
 
 /** How a server is set up: all that should be the same for every run. */
-export interface NodeSetupState {
+export interface NodeConfigState {
   readonly settings: ReadonlyMap<string, string>;
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
@@ -33,7 +33,7 @@ const sortedPairsOf = (reply: unknown): [string, string][] => [...(flatReplyToMa
 /** Sends commands that must all succeed. @throws NoRoute, NoReply, ServerError */
 function runAll(node: NodeHandle, commands: readonly (string | readonly string[])[]): Promise<RedisReply[]> {
   const argLists = commands.map((one) => (typeof one === 'string' ? one.split(' ') : one));
-  return node.connection.runAll(argLists);
+  return node.connection.runAllOrThrow(argLists);
 }
 
 const IDENTITY_INFO_FIELDS = [
@@ -49,7 +49,7 @@ const MASTER_IDENTITY_FIELD_PATTERN =
   /^(?:name|ip|port|flags|quorum|config-epoch|down-after-milliseconds|failover-timeout|parallel-syncs|.*-script)$/;
 
 /** @throws NoRoute, NoReply; ServerError, also before Redis 7 */
-export async function readNodeSetupState(node: NodeHandle): Promise<NodeSetupState> {
+export async function readNodeConfigState(node: NodeHandle): Promise<NodeConfigState> {
   const roleCommands = isDataNodeHandle(node)
     ? ['CONFIG GET *', 'MODULE LIST']
     : ['SENTINEL CONFIG GET *', 'SENTINEL DEBUG', 'SENTINEL MASTERS'];
@@ -81,7 +81,7 @@ export async function readNodeSetupState(node: NodeHandle): Promise<NodeSetupSta
 }
 
 /** For a digest in a label, from which weak passwords could otherwise be guessed. */
-export const setupWithoutSecrets = ({ settings, users, identity }: NodeSetupState): unknown => [
+export const configStateWithoutSecrets = ({ settings, users, identity }: NodeConfigState): unknown => [
   [...settings].map(([name, value]) => [name, maskDirectiveValue(name, value)]),
   users.map((line) => line.replace(/ #[\da-f]{64}/g, ' #')),
   identity,
@@ -116,7 +116,7 @@ const FILE_SETTING_PATTERN = /^(?:appendonly|dir|dbfilename)$/;
 
 /** Zeroes the statistics. The count of LATENCY RESET then shows that nobody else has done so. */
 export async function resetServerStatistics(nodes: readonly NodeHandle[]): Promise<void> {
-  await settleAll(
+  await awaitAllThenThrow(
     nodes
       .filter(isDataNodeHandle)
       .map((node) => runAll(node, ['CONFIG RESETSTAT', 'LATENCY RESET', 'ACL LOG RESET', 'SLOWLOG RESET'])),
@@ -127,7 +127,7 @@ export async function resetServerStatistics(nodes: readonly NodeHandle[]): Promi
 async function assertCommandsUnused(node: NodeHandle, ...patterns: readonly RegExp[]): Promise<string[]> {
   const counts = parseCommandCounts(parseInfo(String(await node.connection.run(['INFO', 'commandstats']))));
   if (!counts.has('latency|reset')) throw changedSinceCreationFailure(node.name, 'its statistics were reset');
-  for (const [command, { done }] of counts)
+  for (const [command, { executed: done }] of counts)
     if (done > 0 && patterns.some((pattern) => pattern.test(command)))
       throw changedSinceCreationFailure(node.name, `${command.replace('|', ' ').toUpperCase()} was used`);
   return [...counts.keys()];
@@ -175,23 +175,27 @@ async function assertNoDataCommandsRun(
 
 /** Makes sure that nothing has worked with the data since the last run. @throws Failure, NoRoute, NoReply, ServerError */
 export async function assertDataUntouched(nodes: readonly NodeHandle[]): Promise<void> {
-  await settleAll(nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, usesData)));
+  await awaitAllThenThrow(
+    nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, usesData)),
+  );
 }
 
 /** Takes reads out of the statistics. @throws Failure if anything else was done; NoRoute, NoReply, ServerError */
 export async function clearReadsFromStatistics(nodes: readonly NodeHandle[]): Promise<void> {
-  await settleAll(nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, writesData)));
+  await awaitAllThenThrow(
+    nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, writesData)),
+  );
   await resetServerStatistics(nodes);
 }
 
 /** Takes back the settings and users of a run. @throws Failure if anything else differs; NoRoute, NoReply, ServerError */
-export async function restoreNodeSetup(node: NodeHandle, baseline: NodeSetupState): Promise<void> {
-  const currentSetup = await readNodeSetupState(node);
+export async function restoreNodeConfig(node: NodeHandle, baseline: NodeConfigState): Promise<void> {
+  const currentSetup = await readNodeConfigState(node);
   if (!isDeepStrictEqual(currentSetup.identity, baseline.identity))
     throw changedSinceCreationFailure(node.name, 'it was restarted, or its role, slots or peers changed');
   if (isDataNodeHandle(node)) {
     await assertCommandsUnused(node, IRREVERSIBLE_COMMAND_PATTERN);
-    const userNamesOf = ({ users }: NodeSetupState): string[] =>
+    const userNamesOf = ({ users }: NodeConfigState): string[] =>
       users.map((line) => line.split(' ')[1] ?? '');
     const addedUsers = userNamesOf(currentSetup).filter((name) => !userNamesOf(baseline).includes(name));
     const changedSettings = [...baseline.settings].filter(
@@ -202,7 +206,7 @@ export async function restoreNodeSetup(node: NodeHandle, baseline: NodeSetupStat
       ...addedUsers.map((name) => ['ACL', 'DELUSER', name]),
     ]);
   }
-  if (!isDeepStrictEqual(await readNodeSetupState(node), baseline))
+  if (!isDeepStrictEqual(await readNodeConfigState(node), baseline))
     throw changedSinceCreationFailure(node.name, 'its settings or users changed');
 }
 
@@ -224,9 +228,9 @@ export async function assertNodeUnused(node: NodeHandle, signal: AbortSignal): P
  * Deletes all keys, scripts and functions, and checks that the topology is ready and that every node is empty.
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
-export async function emptyTopology({ spec, nodes }: RunningTopology, signal: AbortSignal): Promise<void> {
+export async function flushTopology({ spec, nodes }: RunningTopology, signal: AbortSignal): Promise<void> {
   const dataNodes = nodes.filter(isDataNodeHandle);
-  await settleAll(
+  await awaitAllThenThrow(
     dataNodes.map((node) =>
       runAll(node, [
         'CLIENT UNPAUSE',
@@ -240,7 +244,7 @@ export async function emptyTopology({ spec, nodes }: RunningTopology, signal: Ab
   );
   if (failedCheck)
     throw new Failure(text('The topology is not ready'), { why: failedCheck.evidence.join('; ') });
-  await settleAll(
+  await awaitAllThenThrow(
     dataNodes.map(async (node) => {
       await waitUntil(text('Checking {0}', node.name), () => checkIsEmpty(node), {
         signal,

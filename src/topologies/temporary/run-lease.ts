@@ -10,8 +10,8 @@
 import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { isConflictError } from '../../core/docker/engine-errors';
-import { readLeasePins } from '../../core/docker/records/run-pins';
-import { type Lease, type LeaseOptions, LeaseTaken, takeLease } from '../../core/locks/lease';
+import { readRunMarkerContainers } from '../../core/docker/records/run-pins';
+import { type Lease, type LeaseOptions, LeaseTakenError, takeLease } from '../../core/locks/lease';
 import { LABEL } from '../../core/stored/labels';
 
 /** How a run describes itself as the holder of a lease. Others hold it only for a moment. */
@@ -35,7 +35,7 @@ export interface RunLease extends Pick<Lease, 'assertHeld' | 'release'> {
  */
 export async function takeRunLease(
   engine: Engine,
-  { topology, image }: { readonly topology: string; readonly image: string },
+  { topology, imageId: image }: { readonly topology: string; readonly imageId: string },
   signal: AbortSignal,
   onTaken: () => Promise<void>,
 ): Promise<RunLease> {
@@ -55,7 +55,7 @@ export async function takeRunLease(
     async (error: unknown) => {
       await takenLease?.release();
       // The engine refuses a second container of that name.
-      throw !takenLease && isConflictError(error) ? new LeaseTaken(RUN_LEASE_HOLDER) : error;
+      throw !takenLease && isConflictError(error) ? new LeaseTakenError(RUN_LEASE_HOLDER) : error;
     },
   );
   const lease = takenLease as Lease;
@@ -80,8 +80,8 @@ export async function takeOverRunLease(
   options: LeaseOptions = {},
 ): Promise<Lease> {
   const assertUnpinned = async (): Promise<void> => {
-    if ((await readLeasePins(engine)).get(topology)?.state === 'connected')
-      throw new LeaseTaken(RUN_LEASE_HOLDER);
+    if ((await readRunMarkerContainers(engine)).get(topology)?.state === 'connected')
+      throw new LeaseTakenError(RUN_LEASE_HOLDER);
   };
   await assertUnpinned();
   const lease = await takeLease(engine, leaseName(topology), holder, options);

@@ -53,7 +53,13 @@ export function renewAuthorityCertificate(previousPem: string, key: string, now:
 
 function createSelfSignedCertificate(name: string, privateKey: KeyObject, now: number): string {
   const publicKey = createPublicKey(privateKey);
-  const fields = { subject: name, issuer: name, publicKey, issuerKey: publicKey, server: undefined };
+  const fields = {
+    subject: name,
+    issuer: name,
+    publicKey,
+    issuerPublicKey: publicKey,
+    subjectAltNames: undefined,
+  };
   return createCertificate({ ...fields, ...validityPeriod(now) }, privateKey);
 }
 
@@ -71,13 +77,13 @@ export function loadCertificateAuthority(
 ): CertificateIssuer {
   const caCertificate = new X509Certificate(certificatePem);
   const signingKey = createPrivateKey(key);
-  const { from } = validityPeriod(now);
-  const validUntil = Math.min(validityPeriod(now).validUntil, Date.parse(caCertificate.validTo));
+  const { validFromMs: from } = validityPeriod(now);
+  const validUntil = Math.min(validityPeriod(now).validUntilMs, Date.parse(caCertificate.validTo));
   const commonFields = {
     issuer: commonNameOf(caCertificate),
-    issuerKey: createPublicKey(signingKey),
-    from,
-    validUntil,
+    issuerPublicKey: createPublicKey(signingKey),
+    validFromMs: from,
+    validUntilMs: validUntil,
   };
   return {
     certificate: certificatePem,
@@ -90,7 +96,7 @@ export function loadCertificateAuthority(
         ...commonFields,
         subject: node.container.slice(0, 64),
         publicKey,
-        server: subjectAltNames,
+        subjectAltNames,
       };
       return { certificate: createCertificate(fields, signingKey), key: pemOf(privateKey) };
     },
@@ -107,8 +113,8 @@ const authorityName = ({ id, name }: { id: string; name: string }) =>
 const commonNameOf = ({ subject }: X509Certificate) => subject.replace(/^CN=/, '');
 
 const validityPeriod = (now: number) => ({
-  from: now - CLOCK_SKEW_TOLERANCE_MS,
-  validUntil: now + VALIDITY_DURATION_MS,
+  validFromMs: now - CLOCK_SKEW_TOLERANCE_MS,
+  validUntilMs: now + VALIDITY_DURATION_MS,
 });
 
 const createKeyPair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -123,7 +129,7 @@ const ALL_INTERFACES = '0.0.0.0';
  * is known, and those that the machines of a Swarm use among themselves.
  */
 export function findExternalHosts(
-  { local, publishedPortHosts }: Pick<Engine, 'local' | 'publishedPortHosts'>,
+  { isLocal: local, publishedPortHosts }: Pick<Engine, 'isLocal' | 'publishedPortHosts'>,
   { publishOn }: Pick<ContainerSettings, 'publishOn'>,
 ): string[] {
   if (publishOn !== ALL_INTERFACES) return [publishOn];

@@ -5,12 +5,14 @@ interface CertificateFields {
   readonly subject: string;
   readonly issuer: string;
   readonly publicKey: KeyObject;
-  readonly issuerKey: KeyObject;
+  readonly issuerPublicKey: KeyObject;
   /** ms since 1970 */
-  readonly from: number;
-  readonly validUntil: number;
+  readonly validFromMs: number;
+  readonly validUntilMs: number;
   /** Names and IPv4 addresses of a server, which may also act as a client; undefined for an authority. */
-  readonly server: { readonly names: readonly string[]; readonly addresses: readonly string[] } | undefined;
+  readonly subjectAltNames:
+    | { readonly names: readonly string[]; readonly addresses: readonly string[] }
+    | undefined;
 }
 
 export const derSequence = (...parts: readonly Uint8Array[]): Buffer => derValue(0x30, ...parts);
@@ -38,7 +40,7 @@ export function createCertificate(fields: CertificateFields, signingKey: KeyObje
     derInteger(randomSerialNumber()),
     ECDSA_WITH_SHA256,
     encodeCommonName(fields.issuer),
-    derSequence(derTime(fields.from), derTime(fields.validUntil)),
+    derSequence(derTime(fields.validFromMs), derTime(fields.validUntilMs)),
     encodeCommonName(fields.subject),
     exportSpki(fields.publicKey),
     derExplicit(3, derSequence(...encodeExtensions(fields))),
@@ -73,7 +75,11 @@ const encodeExtension = (id: string, content: Uint8Array) =>
 const encodeCriticalExtension = (id: string, content: Uint8Array) =>
   derSequence(derObjectIdentifier(id), DER_TRUE, derOctetString(content));
 
-function encodeExtensions({ publicKey, issuerKey, server }: CertificateFields): Buffer[] {
+function encodeExtensions({
+  publicKey,
+  issuerPublicKey: issuerKey,
+  subjectAltNames: server,
+}: CertificateFields): Buffer[] {
   const keyIdExtensions = [
     encodeExtension('2.5.29.14', derOctetString(keyIdentifier(publicKey))),
     encodeExtension('2.5.29.35', derSequence(derImplicit(0, keyIdentifier(issuerKey)))),

@@ -9,7 +9,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { NodeProvisioner } from '../../core/monitor/monitor-interfaces';
-import type { Task } from '../nodes/task';
+import type { TopologyOperationScope } from '../nodes/operation-scope';
 import {
   CA_KEY_PATH,
   CERTIFICATE_EXPIRY_THRESHOLD_MS,
@@ -67,7 +67,7 @@ export async function loadCertificateIssuer(
 }
 
 /** A topology's certificate authority as stored on a node, both parts in PEM. */
-interface StoredAuthority {
+interface StoredCertificateAuthority {
   readonly certificate: string;
   readonly key: string;
   /** The container whose volume has the key. */
@@ -82,7 +82,7 @@ async function readAuthority(
   engine: Engine,
   topology: Pick<TopologySnapshot, 'name' | 'nodes'>,
   signal?: AbortSignal,
-): Promise<StoredAuthority> {
+): Promise<StoredCertificateAuthority> {
   for (const { id } of topology.nodes.map(requireContainer)) {
     const key = await readContainerFile(engine, id, `${DATA_DIR}/${CA_KEY_PATH}`, signal);
     const certificate =
@@ -122,7 +122,7 @@ export async function copyCaKey(
  * @throws Failure, Cancelled
  */
 export async function issueNodeCertificate(
-  { monitor, topology, operation }: Task<NodeProvisioner>,
+  { monitor, topology, operation }: TopologyOperationScope<NodeProvisioner>,
   node: NodeSnapshot,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();

@@ -18,7 +18,7 @@ export interface FieldProblem {
   readonly path: readonly (string | number)[];
   /** Whether the name of the field is wrong, rather than its value. */
   readonly isInFieldName?: true;
-  readonly what: Text;
+  readonly message: Text;
 }
 
 export type FieldCheckResult =
@@ -40,7 +40,7 @@ export function specFromFields(fields: object, defaultName: string): Spec {
   if ('spec' in checked) return checked.spec;
   throw invalidTopologyFailure(
     defaultName,
-    checked.problems.map(({ what }) => what),
+    checked.problems.map(({ message: what }) => what),
   );
 }
 
@@ -63,7 +63,7 @@ export function checkTopologyFields(input: object, defaultName: string): FieldCh
   if (shape === 'cluster' && 'replicas' in fields) {
     if ((fields.replicasPerMaster ?? fields.replicas) !== fields.replicas) {
       const what = text('In a cluster, “replicas” is the same as “replicasPerMaster”. Keep one of them.');
-      return { problems: [{ path: ['replicas'], isInFieldName: true, what }] };
+      return { problems: [{ path: ['replicas'], isInFieldName: true, message: what }] };
     }
     fields.replicasPerMaster = fields.replicas;
     delete fields.replicas;
@@ -133,7 +133,7 @@ function describeIssue(
   if (issue.code === 'unrecognized_keys')
     return issue.keys
       .slice(0, MAX_FIELD_PROBLEMS)
-      .map((name) => ({ path: [name], isInFieldName: true, what: describeUnknownField(name, shape) }));
+      .map((name) => ({ path: [name], isInFieldName: true, message: describeUnknownField(name, shape) }));
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   const name = String(path[0]);
   const what = text('“{0}” must be {1}.', name, describeExpectedValue(issue, name));
@@ -142,7 +142,7 @@ function describeIssue(
   return [
     {
       path,
-      what: isMisspelledOption ? withDidYouMean(what, closestWord(value, issue.values.map(String))) : what,
+      message: isMisspelledOption ? withDidYouMean(what, closestWord(value, issue.values.map(String))) : what,
     },
   ];
 }
@@ -191,7 +191,7 @@ function findSeedProblems(paths: readonly string[]): FieldProblem[] {
     'data/dump.rdb',
   );
   return paths.flatMap((path, index) =>
-    /^\s*$|\p{Cc}|^\w{2,}:\/\//u.test(path) ? [{ path: ['seed', index], what }] : [],
+    /^\s*$|\p{Cc}|^\w{2,}:\/\//u.test(path) ? [{ path: ['seed', index], message: what }] : [],
   );
 }
 
@@ -200,9 +200,9 @@ function findSpecRuleProblems(spec: Spec): FieldProblem[] {
   return specProblems(spec, [])
     .filter(({ severity }) => severity === 'error')
     .slice(0, MAX_FIELD_PROBLEMS)
-    .map(({ field, what }) => ({
+    .map(({ field, message: what }) => ({
       path: [field, ...(field === 'extraConfig' ? badLineIndexes.splice(0, 1) : [])],
-      what: withDidYouMean(
+      message: withDidYouMean(
         text('“{0}”: {1}', field, what),
         // A name made from an address would show its password.
         field === 'name' && spec.name && maskArgument(spec.name) === spec.name

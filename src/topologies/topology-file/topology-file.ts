@@ -66,7 +66,7 @@ export function parseJsonFile<Parsed extends object>(
 ): Parsed {
   assertJsonFileSize(format, content.length, path);
   const file = fileNameOf(path);
-  const { root, value, problem, withPosition } = parseJsonWithComments(content, file);
+  const { root, value, syntaxError: problem, withPosition } = parseJsonWithComments(content, file);
   if (problem) throw format.createFailure(file, [problem]);
   if (root?.type !== 'object' || !value)
     throw format.createFailure(file, [
@@ -81,7 +81,7 @@ export function parseJsonFile<Parsed extends object>(
     file,
     checked.problems
       .slice(0, MAX_FIELD_PROBLEMS)
-      .map((one) => withPosition(findProblemRange(one, root).offset, one.what)),
+      .map((one) => withPosition(findProblemRange(one, root).offset, one.message)),
   );
 }
 
@@ -98,7 +98,7 @@ export interface ParsedJson {
   readonly root?: Node | undefined;
   readonly value?: object;
   /** Why it is not valid JSON. */
-  readonly problem?: Text | undefined;
+  readonly syntaxError?: Text | undefined;
   /** Puts the file, line and column before a text. */
   withPosition(offset: number, what: Text): Text;
 }
@@ -120,7 +120,7 @@ export function parseJsonWithComments(content: string, file: string): ParsedJson
     const problem =
       error &&
       withPosition(error.offset, text('The file is not valid JSON: {0}', describeSyntaxError(error, source)));
-    return { root, value: root && getNodeValue(root), problem, withPosition };
+    return { root, value: root && getNodeValue(root), syntaxError: problem, withPosition };
   } catch (error) {
     // The parser is recursive, and thousands of nested brackets overflow the stack.
     if (error instanceof RangeError) return { root: { type: 'null', offset: 0, length: 0 }, withPosition };
@@ -208,7 +208,7 @@ export function formatTopologyFile(spec: Spec): string {
 export interface JsonFileProblem {
   readonly offset: number;
   readonly length: number;
-  readonly what: Text;
+  readonly message: Text;
 }
 
 /** The wrong fields of a file, each with the text to underline. Syntax errors are left to the editor. */
@@ -218,11 +218,11 @@ export function findProblemsInJsonFile(
   format: JsonFileFormat<object> = TOPOLOGY_FILE_FORMAT,
 ): JsonFileProblem[] {
   if (content.length > MAX_JSON_FILE_BYTES) return [];
-  const { root, value, problem } = parseJsonWithComments(content, file);
+  const { root, value, syntaxError: problem } = parseJsonWithComments(content, file);
   if (problem || root?.type !== 'object' || !value) return [];
   const checked = format.check(value, file);
   const problems = 'problems' in checked ? checked.problems : [];
   return problems
     .slice(0, MAX_FIELD_PROBLEMS)
-    .map((one) => ({ ...findProblemRange(one, root), what: one.what }));
+    .map((one) => ({ ...findProblemRange(one, root), message: one.message }));
 }

@@ -8,8 +8,8 @@ import { text } from '../../core/model/text';
 import { authoritativeMaster, slotOwningMasters } from '../../core/model/topology';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
-import { NoRoute } from '../../core/redis/dial';
-import { NoReply, NotRedis, type RedisReply, ServerError } from '../../core/redis/reply';
+import { NoRouteError } from '../../core/redis/dial';
+import { NoReplyError, NotRedisError, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { KeyCommand } from './sample-data';
 
@@ -31,7 +31,7 @@ interface RoutedCommand {
 
 /** Returns an error that is to be expected while nodes fail, and throws any other. */
 export function rethrowIfUnexpected(error: unknown): Error {
-  for (const errorClass of [NoRoute, NoReply, NotRedis, ServerError, Failure])
+  for (const errorClass of [NoRouteError, NoReplyError, NotRedisError, ServerError, Failure])
     if (error instanceof errorClass) return error;
   throw error;
 }
@@ -66,7 +66,7 @@ export class KeyRouter {
   connectionTo({ id, name }: NodeSnapshot): NodeConnection {
     const target = this.monitor.targetTo(id);
     if (!target || this.#isClosed) throw new Failure(text('Node {0} no longer exists.', name));
-    return this.#connections.to(id, { ...target, clientName: this.clientName });
+    return this.#connections.connectionTo(id, { ...target, clientName: this.clientName });
   }
 
   /** Follows redirections, but repeats nothing that has failed. */
@@ -74,7 +74,7 @@ export class KeyRouter {
     const { masters, topology } = this;
     const masterOfSlot = (slot: number) =>
       masters.find((master) => includesSlot(claimedSlotsOf(master), slot));
-    const noMasterError = new NoReply('no master is serving the key');
+    const noMasterError = new NoReplyError('no master is serving the key');
     const requests = commands.map(
       (command): RoutedCommand => ({
         command,
@@ -107,13 +107,13 @@ export class KeyRouter {
     this.#pendingBatchCounts.set(node.id, pendingBatches + 1);
     try {
       if (pendingBatches >= MAX_PENDING_BATCHES)
-        throw new NoReply(`${node.name} has not replied to earlier commands`);
+        throw new NoReplyError(`${node.name} has not replied to earlier commands`);
       const connection = this.connectionTo(node);
       const commands = requests.flatMap(({ command: [name, ...args], needsAsking }) => [
         ...(needsAsking ? [['ASKING']] : []),
         [...name.split(' '), ...args],
       ]);
-      const replies = await connection.batch(commands, timeLimits.reply);
+      const replies = await connection.runAllSettled(commands, timeLimits.reply);
       let replyIndex = 0;
       for (const request of requests) {
         if (request.needsAsking) replyIndex++;

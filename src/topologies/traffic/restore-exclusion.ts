@@ -18,7 +18,10 @@ const SENDER_STOP_TIMEOUT_MS = 5000;
 
 /** False if the server does not list its clients. */
 async function hasClientNamed(connection: NodeConnection, prefix: string): Promise<boolean> {
-  const [clientList] = await connection.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.slowReply);
+  const [clientList] = await connection.runAllSettled(
+    [['CLIENT', 'LIST', 'TYPE', 'normal']],
+    timeLimits.slowReply,
+  );
   return (
     typeof clientList === 'string' && parseClientList(clientList).some(({ name }) => name.startsWith(prefix))
   );
@@ -48,8 +51,8 @@ export async function stopTrafficForRestore(
 ): Promise<void> {
   const deadline = performance.now() + SENDER_STOP_TIMEOUT_MS;
   while (performance.now() < deadline && (await hasClientNamed(connection, SAMPLE_TRAFFIC_CLIENT_PREFIX))) {
-    operation.step(text('Stopping the sample traffic'));
-    await connection.batch(
+    operation.reportStep(text('Stopping the sample traffic'));
+    await connection.runAllSettled(
       [['SET', TRAFFIC_SENDER_ID_KEY, TRAFFIC_STOPPED_BY_RESTORE_VALUE, 'XX']],
       timeLimits.slowReply,
     );

@@ -31,7 +31,11 @@ export async function findMemoryShortage(
   master: NodeSnapshot,
   incomingBytes = 0,
 ): Promise<Text | undefined> {
-  const { used, limit, backlogGrowthBytes = 0 } = await readServerMemory(router.connectionTo(master));
+  const {
+    usedBytes: used,
+    maxmemoryBytes: limit,
+    backlogGrowthBytes = 0,
+  } = await readServerMemory(router.connectionTo(master));
   const neededBytes = Math.ceil(
     incomingBytes + backlogGrowthBytes + Math.max(SAMPLE_DATA_BYTES, limit * RESERVED_MEMORY_SHARE),
   );

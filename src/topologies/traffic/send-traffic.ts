@@ -103,8 +103,8 @@ async function checkMasterMemoryOrConnectReplica(
   router: KeyRouter,
   node: NodeSnapshot,
 ): Promise<TrafficEndCause | undefined> {
-  if (node.answer.kind !== 'data') return undefined;
-  const { server, replication, cluster } = node.answer;
+  if (node.pollResult.kind !== 'data') return undefined;
+  const { server, replication, cluster } = node.pollResult;
   try {
     if (replication.role === 'master') {
       const memoryShortage = server.maxMemory > 0 ? await findMemoryShortage(router, node) : undefined;

@@ -36,7 +36,7 @@ export interface TrafficResult extends Readonly<TrafficCounts> {
 export interface RunningTraffic {
   readonly counts: Readonly<TrafficCounts>;
   /** Rejects with a Failure if the keys could not be removed. */
-  readonly ended: Promise<TrafficResult>;
+  readonly whenEnded: Promise<TrafficResult>;
   stop(sampleData: 'keep' | 'remove'): Promise<void>;
 }
 
@@ -65,7 +65,7 @@ export function proposeTraffic(
             ),
           ]
         : [],
-    lines: [
+    stepLines: [
       text('Create {0} keys under {1} in database 0', formatCount(SAMPLE_KEY_COUNT), `${SAMPLE_KEY_PREFIX}*`),
       text('Read and write them: {0}', describeTraffic(traffic)),
     ],
@@ -87,7 +87,7 @@ async function startTraffic(
   const senderId = randomUUID();
   const router = new KeyRouter(app.monitor, id, trafficSenderClientName(traffic));
   try {
-    operation.step(text('Writing sample data'));
+    operation.reportStep(text('Writing sample data'));
     const topology = await queryTopology(app, id);
     assertActionPossible(topology, 'sendTraffic');
     await makeTopologyPermanent(app, topology, operation);
@@ -102,8 +102,8 @@ async function startTraffic(
   const stopController = new AbortController();
   const counts: TrafficCounts = { succeeded: 0, failed: 0 };
   // An engine that is no longer shown keeps its last snapshots, so the sender itself would not notice.
-  const unsubscribe = app.sessions.subscribe(() => {
-    if (!app.sessions.all.some(({ monitor }) => monitor === app.monitor)) stopController.abort('keep');
+  const unsubscribe = app.engineSessions.subscribe(() => {
+    if (!app.engineSessions.all.some(({ monitor }) => monitor === app.monitor)) stopController.abort('keep');
   });
   const ended = sendTraffic(router, senderId, traffic, counts, stopController.signal)
     // A copy, because closing the connections fails the commands that are under way.
@@ -131,7 +131,7 @@ async function startTraffic(
     });
   const runningTraffic: RunningTraffic = {
     counts,
-    ended,
+    whenEnded: ended,
     async stop(sampleData) {
       stopController.abort(sampleData);
       await Promise.allSettled([ended]);

@@ -51,10 +51,10 @@ export async function bringUpTopology(
   app: Application,
   requestedSpec: Spec,
   operation: OperationContext,
-  { asked: requestedFields, mark: file = '', password, seed }: Omit<BringUpRequest, 'spec'> = {},
-): Promise<{ readonly id: string; readonly made: boolean }> {
+  { requestedFields, fileUriHash: file = '', password, seed }: Omit<BringUpRequest, 'spec'> = {},
+): Promise<{ readonly id: string; readonly wasCreated: boolean }> {
   const { monitor } = app;
-  await monitor.relist();
+  await monitor.relistTopologies();
   const existingTopology = findCreatedTopology(monitor, requestedSpec.name);
   const spec =
     existingTopology && existingTopology.state !== 'partial'
@@ -67,7 +67,7 @@ export async function bringUpTopology(
       file !== '' || requestedFields === undefined || Object.keys(requestedFields).length > 0;
     const attempt = {
       spec: hasExplicitSpec || !existingTopology?.spec ? spec : undefined,
-      file,
+      topologyFileId: file,
       password,
       prepareSeed: () => createSeedLoader(app, seed),
       assertPortsFree: () => assertRequiredPortsFree(app, spec, portRequirementsOf(requestedFields ?? {})),
@@ -79,11 +79,11 @@ export async function bringUpTopology(
         attempt,
       ))
     )
-      return { id: existingTopology.id, made: true };
+      return { id: existingTopology.id, wasCreated: true };
     const secrets = createSecrets(spec, password);
     const { remarks = [], ...outcome } = await createOrStart({ monitor, operation: innerOperation }, spec, {
       secrets,
-      file,
+      fileUriHash: file,
       loadData,
     });
     for (const { what } of remarks) (operation.onRemark ?? app.notify)(what);
@@ -96,16 +96,18 @@ export async function bringUpTopology(
   const stoppedNodeIds = startableNodes(existingTopology).map(({ id }) => id);
   const options = {
     progressTitle: text('Bringing up {0}', spec.name),
-    effects: nodeStartEffects(existingTopology, stoppedNodeIds),
+    intendedEffects: nodeStartEffects(existingTopology, stoppedNodeIds),
     startsNodes: stoppedNodeIds.length > 0,
-    exclusive:
-      existingTopology.state === 'partial' || existingTopology.missing !== undefined || ('ifNeeded' as const),
+    takesLock:
+      existingTopology.state === 'partial' ||
+      existingTopology.missingParts !== undefined ||
+      ('ifNeeded' as const),
   };
   const result = await runOperation(app, existingTopology, options, operation, createOrStartTopology);
   // The topology had no containers before, so its password could not be read then.
   if (password !== undefined && existingTopology.state !== 'complete')
     await assertPasswordMatches(app, existingTopology, password);
-  if (!result.made)
+  if (!result.wasCreated)
     for (const what of await describeTiltedSentinels(monitor, existingTopology.nodes))
       (operation.onRemark ?? app.notify)(what);
   return result;
@@ -141,9 +143,9 @@ export function finishInterruptedTopology(
   });
   const options = {
     progressTitle: text('Finishing {0}', name),
-    entry: {
+    activityEntry: {
       nodes: nodes.map((node) => node.id),
-      stepActions: ['start'] as const,
+      actionsShownAsSteps: ['start'] as const,
       describeOutcome: describeEnd,
     },
   };

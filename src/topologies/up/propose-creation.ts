@@ -15,7 +15,7 @@ import {
   specWarnings,
   topologySizeOf,
 } from '../create/spec-summary';
-import { movedPortRemarks, type PortRequirements } from '../create/wanted-ports';
+import { type PortRequirements, reassignedPortRemarks } from '../create/wanted-ports';
 import type { Proposal } from '../proposal';
 import { assertRemovable } from '../removal/remove-topology';
 import { normalizeTopologyFields, type TopologyFields } from '../topology-file/topology-fields';
@@ -58,7 +58,7 @@ export async function proposeTopologyCreation(
       ...specWarnings(spec, app.monitor.containerSettings().publishOn),
     ],
     // Lines for the configuration files are shown verbatim.
-    lines: [...specSummaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
+    stepLines: [...specSummaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
     async run(operation) {
       const loadData = await createSeedLoader(app, seed);
       const specWithPorts = userPlacement ? spec : await withFreePorts(app, spec);
@@ -70,9 +70,9 @@ export async function proposeTopologyCreation(
 export interface BringUpRequest {
   readonly spec: Spec;
   /** Fields that the topology must have been created with, if it exists. If omitted, it is taken as it is. */
-  readonly asked?: TopologyFields;
+  readonly requestedFields?: TopologyFields;
   /** Identifies the topology file that describes it. */
-  readonly mark?: string | undefined;
+  readonly fileUriHash?: string | undefined;
   /** The password that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
   readonly seed?: SeedData | undefined;
@@ -80,7 +80,7 @@ export interface BringUpRequest {
 
 /** Warns about what could go wrong between the machines of a Swarm that a new topology is spread over. */
 export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Text[]> {
-  const { machines, machineFacts } = await monitor.connect();
+  const { respondingMachineNames: machines, machineFacts } = await monitor.connect();
   const usedMachines = machineFacts.filter(({ name }) => machines.includes(name));
   return swarmMachineWarnings(usedMachines, isAllTrafficEncrypted(spec, monitor.containerSettings())).map(
     ({ what, detail }) => text('{0}. {1}', what, detail),
@@ -93,38 +93,39 @@ export function creationWarnings(
   requestedSpec: Spec,
   ports: PortRequirements,
 ): Text[] {
-  const publishedOn = nodes.find(({ container }) => container?.publishedOn)?.container?.publishedOn;
+  const publishedOn = nodes.find(({ container }) => container?.publishedHostIp)?.container?.publishedHostIp;
   return [
     ...(spec && publishedOn !== undefined ? networkExposureWarnings(spec, publishedOn) : []),
-    ...movedPortRemarks(requestedSpec, ports, spec ?? requestedSpec),
+    ...reassignedPortRemarks(requestedSpec, ports, spec ?? requestedSpec),
   ];
 }
 
 /** Plans the removal of a topology with its data. @throws Failure if it was created elsewhere */
 export function proposeTopologyRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
   assertRemovable(topology);
-  const remarks = topology.manual ? [topology.manual.removalRemark] : [];
+  const remarks = topology.manualMode ? [topology.manualMode.removalRemark] : [];
   return {
     title: text('Remove {0}?', topology.name),
     remarks,
-    brief: [
+    disruptionSummary: [
       text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
       ...remarks,
     ],
-    lines: removalSummary(topology),
+    stepLines: removalSummary(topology),
     async run(operation) {
-      await app.features.beforeTopologyRemoval(app, topology.id);
+      await app.featureHooks.beforeTopologyRemoval(app, topology.id);
       await tearDownTopology(app, topology, operation);
     },
   };
 }
 
 /** Lists what removing a topology deletes, line by line. */
-function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
-  const hasNetworkHolder = sharesNetworkNamespace(spec) && nodes.length > 0 && !missing?.holder;
+function removalSummary({ nodes, spec, missingParts: missing }: TopologySnapshot): Text[] {
+  const hasNetworkHolder =
+    sharesNetworkNamespace(spec) && nodes.length > 0 && !missing?.isNetworkHolderMissing;
   const volumes = new Set([
     ...nodes.flatMap(({ container }) => container?.volumeName ?? []),
-    ...(missing?.nodes ?? []).map(({ remains }) => remains.volumeName),
+    ...(missing?.nodes ?? []).map(({ leftoverVolume: remains }) => remains.volumeName),
   ]);
   const networks = [...new Set(nodes.flatMap(({ container }) => container?.networkName ?? []))];
   return [

@@ -57,7 +57,8 @@ export async function proposeRestore(
       topology,
       joinTexts([sourceDescription, ...singleShardBackupWarnings(backup)], ' ') ?? sourceDescription,
     )),
-    check: (operation) => assertBackupRestorable({ monitor: app.monitor, operation }, backup, topology.id),
+    runPreflightChecks: (operation) =>
+      assertBackupRestorable({ monitor: app.monitor, operation }, backup, topology.id),
     run: (operation) => restoreTopology(app, backup, topology, operation),
   };
 }
@@ -77,8 +78,8 @@ export async function proposeImport(
       topology,
       joinTexts([sourceDescription, ...importData.remarks], ' ') ?? sourceDescription,
     )),
-    lines: importData.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
-    check: (operation) =>
+    stepLines: importData.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
+    runPreflightChecks: (operation) =>
       withFilesUploadedToVolume({ monitor: app.monitor, operation }, importData, topology.id, (upload) =>
         assertBackupRestorable({ monitor: app.monitor, operation }, upload, topology.id),
       ),
@@ -91,7 +92,7 @@ export async function proposeRestoreAsNewTopology(
   app: Application,
   name: string,
   backup: Backup,
-): Promise<Proposal<{ readonly id: string; readonly what: Text }>> {
+): Promise<Proposal<{ readonly id: string; readonly summary: Text }>> {
   if (!backup.spec)
     throw new Failure(text('The backup "{0}" comes from servers that were created elsewhere', backup.name), {
       next: text('Create a topology, then restore the backup into it.'),
@@ -109,15 +110,15 @@ export async function proposeRestoreAsNewTopology(
  * @param sourceDescription says what replaces the data
  */
 async function replacementConfirmation(
-  { monitor, features }: Application,
+  { monitor, featureHooks: features }: Application,
   topology: TopologySnapshot,
   sourceDescription: Text,
 ): Promise<Confirmation> {
   const { name, nodes } = topology;
   const keyCount = sum(mastersOf(topology).map(keyCountOf));
-  const clientProgramNames = await features.programNames(
+  const clientProgramNames = await features.clientProgramNames(
     monitor,
-    nodes.filter(({ answer }) => answer.kind === 'data'),
+    nodes.filter(({ pollResult }) => pollResult.kind === 'data'),
   );
   const programNameList = joinTexts(clientProgramNames, ', ');
   const deletionRemark = text(
@@ -128,14 +129,16 @@ async function replacementConfirmation(
     'Clients can neither read nor write meanwhile. If the restore fails or is canceled, the current data is put back.',
   );
   const backupRemarks =
-    keyCount > 0 && topology.temporary !== 'inUse' ? [text('The current data is kept as a new backup.')] : [];
+    keyCount > 0 && topology.temporaryState !== 'inUse'
+      ? [text('The current data is kept as a new backup.')]
+      : [];
   const programRemarks = programNameList
     ? [text('Connected now: {0}. These programs get errors until the restore has ended.', programNameList)]
     : [];
   return {
     title: text('Replace the data of {0}?', name),
     remarks: [deletionRemark, sourceDescription, ...backupRemarks, downtimeRemark, ...programRemarks],
-    brief: [deletionRemark, sourceDescription, ...backupRemarks, ...programRemarks],
-    lines: [],
+    disruptionSummary: [deletionRemark, sourceDescription, ...backupRemarks, ...programRemarks],
+    stepLines: [],
   };
 }

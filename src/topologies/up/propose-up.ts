@@ -30,8 +30,8 @@ export async function proposeBringUp(
   request: BringUpRequest,
   onRemark: (note: Text) => void,
 ): Promise<Proposal<string>> {
-  const { spec, asked: requestedFields, password, seed } = request;
-  await app.monitor.relist();
+  const { spec, requestedFields, password, seed } = request;
+  await app.monitor.relistTopologies();
   const existingTopology = findCreatedTopology(app.monitor, spec.name);
   if (!existingTopology) {
     // A dry run reports a missing file, too.
@@ -54,28 +54,29 @@ export async function proposeBringUp(
       },
     };
   }
-  if (requestedFields && !existingTopology.missing)
+  if (requestedFields && !existingTopology.missingParts)
     await assertCreatedAsRequested(app, existingTopology, requestedFields);
   const isIncomplete = existingTopology.state === 'incomplete';
   const stoppedNodes = startableNodes(existingTopology);
   const missingDescription =
-    existingTopology.missing && describeMissingParts(existingTopology.name, existingTopology.missing);
+    existingTopology.missingParts &&
+    describeMissingParts(existingTopology.name, existingTopology.missingParts);
   return {
     title: isIncomplete ? text('Finishing {0}', spec.name) : text('Bringing up {0}', spec.name),
     remarks: interruptedDrillRemarks(app, existingTopology.id),
-    lines: [
+    stepLines: [
       ...(missingDescription ? [missingDescription, text('Rebuilding {0}', existingTopology.name)] : []),
       ...stoppedNodes.map(({ name }) => text('Starting {0}', name)),
       text('Waiting until {0} is ready', spec.name),
     ],
     async run(operation) {
-      for (const remark of await app.features.undoInterruptedDrills(app, existingTopology.id, operation))
+      for (const remark of await app.featureHooks.undoInterruptedDrills(app, existingTopology.id, operation))
         onRemark(remark);
       if (isIncomplete) await finishInterruptedTopology(app, existingTopology, operation);
-      const { id, made } = await bringUpTopology(app, spec, operation, request);
-      const warning = findActionWarningText(await app.monitor.query(id), 'bringUp');
+      const { id, wasCreated: made } = await bringUpTopology(app, spec, operation, request);
+      const warning = findActionWarningText(await app.monitor.queryNodesOrThrow(id), 'bringUp');
       if (warning) onRemark(warning);
-      if (app.monitor.store.get(id)?.temporary === 'inUse')
+      if (app.monitor.store.get(id)?.temporaryState === 'inUse')
         onRemark(
           text(
             'A run is using {0}. The topology’s data will be deleted when that run ends.',
@@ -110,7 +111,7 @@ async function assertCreatedAsRequested(
     });
   if (!monitor.containerSettings().encryptNetwork) return;
   const engine = await monitor.connect();
-  if (engine.machines.length > 0 && !(await isNetworkEncrypted(engine, name)))
+  if (engine.respondingMachineNames.length > 0 && !(await isNetworkEncrypted(engine, name)))
     throw new Failure(text('{0} already exists, and its network is not encrypted', name), {
       next: text('Remove it, which deletes its data, and create it again.'),
     });

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { isPeerFailing } from '../../core/model/answers/peer-reports';
 import type { CommandExchange, ReadinessCheck } from '../../core/model/checks';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { slotOwnershipSignature } from '../../core/model/parse/cluster-nodes';
 import { parseInfo } from '../../core/model/parse/info';
 import { flatRepliesToMaps, flatReplyToMap } from '../../core/model/parse/sentinel';
+import { isPeerFailing } from '../../core/model/poll-results/peer-reports';
 import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
 import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import type { ClusterView } from '../../core/model/snapshot';
@@ -44,7 +44,7 @@ export async function checkUntilPassed(
     );
     return { ...result, exchanges: transcript.exchanges };
   };
-  const pollOptions = { timeoutMs, everyMs: 25 };
+  const pollOptions = { timeoutMs, intervalMs: 25 };
   const { passed, evidence, exchanges } = await poll(attempt, (result) => result.passed, pollOptions);
   return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
 }
@@ -52,7 +52,7 @@ export async function checkUntilPassed(
 type NodeTest<Node = NodeHandle> = (
   node: Node,
   transcript: CheckTranscript,
-) => Promise<{ ok: boolean; line: string }>;
+) => Promise<{ ok: boolean; evidenceLine: string }>;
 
 /** {@link checkUntilPassed} for a test that all nodes have to pass, with a line of evidence for each. */
 export function checkEachNode<Node extends NodeHandle>(
@@ -65,7 +65,10 @@ export function checkEachNode<Node extends NodeHandle>(
     const results = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await test(node, transcript)) })),
     );
-    return { passed: results.every((f) => f.ok), evidence: results.map((f) => `${f.node.name}: ${f.line}`) };
+    return {
+      passed: results.every((f) => f.ok),
+      evidence: results.map((f) => `${f.node.name}: ${f.evidenceLine}`),
+    };
   });
 }
 
@@ -81,7 +84,7 @@ export async function verifyCluster(
   const clusterChecks = await Promise.all([
     checkEachNode(text('Every node reports cluster_state:ok'), nodes, retry, async (node, transcript) => {
       const { state } = await readView(node, transcript, CLUSTER_INFO);
-      return { ok: state === 'ok', line: state };
+      return { ok: state === 'ok', evidenceLine: state };
     }),
     checkUntilPassed(text('All nodes agree about slot ownership'), retry, async (transcript) => {
       const nodeViews = await readViews(nodes, transcript);
@@ -186,7 +189,7 @@ export function verifyReplicationLinks(
     const link = info.get('master_link_status') ?? '-';
     return {
       ok: link === 'up' && handleHasAddress(master, masterAddress),
-      line: `${info.get('role')} of ${masterAddress}, link ${link}`,
+      evidenceLine: `${info.get('role')} of ${masterAddress}, link ${link}`,
     };
   });
 }
@@ -261,8 +264,8 @@ interface ExpectedSentinelState {
   readonly name: string;
   /** Undefined when the master is unclear; the sentinels are then not asked for it. */
   readonly master: NodeHandle | undefined;
-  readonly replicas: number;
-  readonly sentinels: number;
+  readonly replicaCount: number;
+  readonly sentinelCount: number;
   /** Whether the check fails if the sentinels still list nodes that were removed. */
   readonly rejectsRemovedNodes: boolean;
 }
@@ -272,7 +275,7 @@ interface ExpectedSentinelState {
  * configuration.
  */
 export function verifySentinels(
-  { name, master, replicas, sentinels: sentinelCount, rejectsRemovedNodes }: ExpectedSentinelState,
+  { name, master, replicaCount: replicas, sentinelCount, rejectsRemovedNodes }: ExpectedSentinelState,
   sentinels: readonly NodeHandle[],
   retry: CheckRetryOptions,
   allowWrites = true,
@@ -295,7 +298,7 @@ export function verifySentinels(
         const isDown = /\b[so]_down\b/.test(flags);
         return {
           ok: handleHasAddress(expectedMaster, line) && !isDown,
-          line: isDown ? `${line} (${flags})` : line,
+          evidenceLine: isDown ? `${line} (${flags})` : line,
         };
       },
     );
@@ -316,7 +319,7 @@ export function verifySentinels(
     const ok =
       (await listsExpectedCount(listedReplicas, replicas, 'REPLICAS')) &&
       (await listsExpectedCount(listedSentinels, otherSentinelCount, 'SENTINELS'));
-    return { ok, line: `${listedReplicas}, ${listedSentinels}` };
+    return { ok, evidenceLine: `${listedReplicas}, ${listedSentinels}` };
   };
   const testSavesConfig = testRepliesOk(['SENTINEL', 'FLUSHCONFIG']);
   return Promise.all([
@@ -346,7 +349,7 @@ const testRepliesOk =
   async (node, transcript) => {
     const [reply] = await transcript.batch(node, [command]);
     const line = reply instanceof ServerError ? reply.message : String(reply);
-    return { ok: line.startsWith('OK'), line };
+    return { ok: line.startsWith('OK'), evidenceLine: line };
   };
 
 /** Sends the commands of a check and keeps the replies, so that a report can quote what the verdict rests on. */
@@ -373,7 +376,7 @@ export class CheckTranscript {
   ): Promise<(RedisReply | ServerError)[]> {
     const exchanges: CommandExchange[] = [];
     this.#batches.push(exchanges);
-    const replies = await connection.batch(commands);
+    const replies = await connection.runAllSettled(commands);
     for (const command of commandsToRecord) {
       const reply = replies[commands.indexOf(command)] ?? null;
       exchanges.push({

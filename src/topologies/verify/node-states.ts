@@ -10,8 +10,8 @@ import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/mon
 import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { poll } from '../../core/wait';
+import type { OperationScope } from '../nodes/operation-scope';
 import type { Remark } from '../nodes/remark';
-import type { Work } from '../nodes/task';
 import { ConditionNotMet, forEachLimit, waitUntil, waitWithProgress } from '../nodes/wait';
 import { readServerVersion } from '../servers/inspect-image';
 import { readContainerImageName } from '../servers/running-image';
@@ -22,20 +22,20 @@ import { readContainerImageName } from '../servers/running-image';
  * @returns remarks for the user
  * @throws Failure if a node is not in the promised state; Cancelled
  */
-export type NodeStateCheck = (work: Work, nodeIds: readonly string[]) => Promise<Remark[]>;
+export type NodeStateCheck = (scope: OperationScope, nodeIds: readonly string[]) => Promise<Remark[]>;
 
 const NODE_STATE_TIMEOUT_MS = 15_000;
 
 const MAX_CONCURRENT_CHECKS = 6;
 
 const confirmEachNode =
-  (check: (work: Work, node: NodeSnapshot) => Promise<Text | undefined>): NodeStateCheck =>
-  async (work, nodeIds) => {
+  (check: (scope: OperationScope, node: NodeSnapshot) => Promise<Text | undefined>): NodeStateCheck =>
+  async (scope, nodeIds) => {
     const remarks: Remark[] = [];
     await forEachLimit(nodeIds, MAX_CONCURRENT_CHECKS, async (id) => {
-      const node = work.monitor.store.findNode(id)?.node;
+      const node = scope.monitor.store.findNode(id)?.node;
       if (!node?.container) return;
-      const message = await check(work, node);
+      const message = await check(scope, node);
       if (message) remarks.push({ node: id, what: message });
     });
     return remarks;
@@ -43,7 +43,7 @@ const confirmEachNode =
 
 /** Confirms that the servers reply. A server that runs but is still loading or silent gets a remark. */
 export const confirmNodesStarted: NodeStateCheck = confirmEachNode(
-  ({ monitor, operation: { signal, step } }, node) =>
+  ({ monitor, operation: { signal, reportStep: step } }, node) =>
     waitWithProgress(step, text('Waiting for {0} to respond', node.name), (reportCause) =>
       waitForReply(monitor, node, signal, reportCause),
     ),
@@ -75,7 +75,7 @@ async function waitForReply(
   };
   return poll(checkReply, (remark) => remark === undefined, {
     timeoutMs: NODE_STATE_TIMEOUT_MS,
-    everyMs: 100,
+    intervalMs: 100,
     signal,
   });
 }
@@ -106,17 +106,17 @@ async function findNoReplyReason(
   }
 }
 
-type InspectedState = Awaited<ReturnType<typeof inspectContainer>>['State'];
+type InspectedContainerState = Awaited<ReturnType<typeof inspectContainer>>['State'];
 
 /** A container that is gone passes: one that was started with `--rm` is deleted when it stops. */
 const confirmContainerState = (
   describeAction: (node: string) => Text,
-  isExpectedState: (state: InspectedState) => boolean,
-  remarkFor?: (node: NodeSnapshot, state: InspectedState) => Text | undefined,
+  isExpectedState: (state: InspectedContainerState) => boolean,
+  remarkFor?: (node: NodeSnapshot, state: InspectedContainerState) => Text | undefined,
 ): NodeStateCheck =>
   confirmEachNode(async ({ monitor, operation: { signal } }, node) => {
     const engine = await monitor.connect();
-    const checkState = async (): Promise<InspectedState | ConditionNotMet | undefined> => {
+    const checkState = async (): Promise<InspectedContainerState | ConditionNotMet | undefined> => {
       const inspection = await inspectContainer(engine, requireContainer(node).id, signal).catch(
         ignoreNotFound,
       );
@@ -128,7 +128,7 @@ const confirmContainerState = (
     const finalState = await waitUntil(describeAction(node.name), checkState, {
       signal,
       timeoutMs: NODE_STATE_TIMEOUT_MS,
-      everyMs: 200,
+      pollIntervalMs: 200,
     });
     return finalState && remarkFor?.(node, finalState);
   });
@@ -143,16 +143,16 @@ export const confirmNodesUnpaused = confirmContainerState(
   ({ Running, Paused }) => Running && !Paused,
 );
 
-export const confirmKilled = confirmContainerState(
+export const confirmNodesKilled = confirmContainerState(
   (node) => text('Killing {0}', node),
   ({ Running }) => !Running,
 );
 
 /** The containers have exited. A data node that did not exit cleanly gets a remark. */
-export const confirmStopped = confirmContainerState(
+export const confirmNodesStopped = confirmContainerState(
   (node) => text('Stopping {0}', node),
   ({ Running }) => !Running,
-  ({ name, intended }, { ExitCode }) =>
+  ({ name, intendedRole: intended }, { ExitCode }) =>
     ExitCode === 0 || intended === 'sentinel'
       ? undefined
       : text('{0} exited with code {1}, so it may not have saved its data', name, ExitCode),

@@ -2,9 +2,9 @@ import { errorMessage } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
-import { NoReply } from '../../core/redis/reply';
+import { NoReplyError } from '../../core/redis/reply';
 import { readNodeInfo } from '../nodes/node-state';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 
 /**
  * Names the sentinels that cannot act yet in the topologies of nodes that have just come back. Nothing else shows that the
@@ -17,8 +17,10 @@ export async function describeTiltedSentinels(
   const sentinels = monitor.store.topologies
     .filter(({ nodes }) => nodes.some(({ id }) => resumedNodes.some((node) => node.id === id)))
     .flatMap(({ nodes }) => nodes)
-    .filter(({ intended, container }) => intended === 'sentinel' && container?.state === 'running');
-  const states = await settleAll(sentinels.map((node) => readTiltState(monitor, node)));
+    .filter(
+      ({ intendedRole: intended, container }) => intended === 'sentinel' && container?.state === 'running',
+    );
+  const states = await awaitAllThenThrow(sentinels.map((node) => readTiltState(monitor, node)));
   const describeSentinelsInState = (state: TiltState, formatMessage: (names: Text) => Text): Text[] => {
     const names = sentinels.filter((_, i) => states[i] === state).map(({ name }) => name);
     return names.length > 0 ? [formatMessage(nameList(names))] : [];
@@ -45,7 +47,7 @@ async function readTiltState(monitor: ServerAndContainerAccess, node: NodeSnapsh
   try {
     return (await readNodeInfo(monitor, node, 'sentinel')).get('sentinel_tilt') === '1' ? 'tilt' : undefined;
   } catch (error) {
-    if (error instanceof NoReply) return 'silent';
+    if (error instanceof NoReplyError) return 'silent';
     // A sentinel that we cannot reach or log in to must not fail a start that has succeeded. `status` reports it.
     monitor.log.warn(`TILT mode of ${node.name}: ${errorMessage(error)}`);
     return undefined;

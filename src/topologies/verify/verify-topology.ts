@@ -8,8 +8,8 @@ import type { TopologyShape } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { createNodeHandles, isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
+import type { OperationScope } from '../nodes/operation-scope';
 import { findClusterSearchProblems } from '../nodes/search-problems';
-import type { Work } from '../nodes/task';
 import {
   type CheckRetryOptions,
   checkEachNode,
@@ -31,13 +31,13 @@ const CHECK_TIMEOUT_MS = 3000;
  * @throws Failure, Cancelled
  */
 export async function verifyTopology(
-  { monitor, operation }: Work<RedisServerAccess>,
+  { monitor, operation }: OperationScope<RedisServerAccess>,
   topologyId: string,
   allowWrites = true,
 ): Promise<ReadinessCheck[]> {
-  await monitor.relist();
+  await monitor.relistTopologies();
   const topology = requireTopologyExists(monitor.store.get(topologyId));
-  operation.step(text('Checking {0}', topology.name));
+  operation.reportStep(text('Checking {0}', topology.name));
   const checks = await verifyRunningNodes(monitor, topology, operation.signal, allowWrites, true);
   const clusterSnapshot = topology.shape === 'cluster' ? await monitor.queryNodes(topologyId) : undefined;
   const clusterChecks = clusterSnapshot
@@ -60,8 +60,8 @@ async function checkSearch(
 
 /** A cluster with partly migrated slots serves clients and so is ready, but `redis-cli --cluster check` fails it too. */
 function checkOpenSlots({ nodes }: TopologySnapshot): ReadinessCheck[] {
-  const evidence = nodes.flatMap(({ name, answer }) => {
-    const openSlots = (answer.kind === 'data' && answer.cluster?.open) || [];
+  const evidence = nodes.flatMap(({ name, pollResult }) => {
+    const openSlots = (pollResult.kind === 'data' && pollResult.cluster?.open) || [];
     return openSlots[0]
       ? [`${name}: ${openSlots.length} open, such as ${openSlots[0].slot} (${openSlots[0].kind})`]
       : [];
@@ -90,7 +90,7 @@ export async function verifyRunningNodes(
   const topologyToCheck = {
     shape: topology.shape,
     name: monitoredMasterName(topology),
-    size: countNodes(topology),
+    expectedNodeCounts: countNodes(topology),
     rejectsRemovedNodes,
   };
   const topologyChecks = await runReadinessChecks(
@@ -111,13 +111,13 @@ export async function verifyRunningNodes(
 }
 
 /** Includes the nodes of which only the volume is left. */
-const allNodesOf = ({ nodes, missing }: TopologySnapshot): NodeSnapshot[] => [
+const allNodesOf = ({ nodes, missingParts: missing }: TopologySnapshot): NodeSnapshot[] => [
   ...nodes,
   ...(missing?.nodes ?? []),
 ];
 
 function countNodes({ nodes }: TopologySnapshot): ExpectedNodeCounts {
-  const sentinels = nodes.filter((n) => n.intended === 'sentinel').length;
+  const sentinels = nodes.filter((n) => n.intendedRole === 'sentinel').length;
   return { data: nodes.length - sentinels, sentinels };
 }
 
@@ -148,7 +148,7 @@ export function checkContainersRunning({ nodes }: Pick<TopologySnapshot, 'nodes'
     outcome: nodes.every(isRunningAndConnected) ? 'passed' : 'failed',
     evidence: nodes.map(
       ({ name, container }) =>
-        `${container?.name || name}: ${container?.status || container?.state || 'no container on this engine'}${container?.cutOffFrom ? `, disconnected from ${container?.cutOffFrom}` : ''}`,
+        `${container?.name || name}: ${container?.status || container?.state || 'no container on this engine'}${container?.disconnectedFromNetwork ? `, disconnected from ${container?.disconnectedFromNetwork}` : ''}`,
     ),
   };
 }
@@ -162,19 +162,19 @@ async function verifyNodesRespond(
   nodes: readonly NodeHandle[],
   signal: AbortSignal,
 ): Promise<{ readonly check: ReadinessCheck; readonly responding: readonly NodeHandle[] }> {
-  const silentNodes = new Set<NodeHandle>();
+  const unresponsiveNodes = new Set<NodeHandle>();
   const what = text('All running nodes respond');
   const check = await checkEachNode(what, nodes, { timeoutMs: CHECK_TIMEOUT_MS, signal }, async (node) => {
     try {
       const line = String(await node.connection.run(['PING']));
-      silentNodes.delete(node);
-      return { ok: true, line };
+      unresponsiveNodes.delete(node);
+      return { ok: true, evidenceLine: line };
     } catch (error) {
-      silentNodes.add(node);
-      return { ok: false, line: errorMessage(error) };
+      unresponsiveNodes.add(node);
+      return { ok: false, evidenceLine: errorMessage(error) };
     }
   });
-  return { check, responding: nodes.filter((node) => !silentNodes.has(node)) };
+  return { check, responding: nodes.filter((node) => !unresponsiveNodes.has(node)) };
 }
 
 /** Number of nodes of each kind, including those that cannot be asked. */
@@ -189,7 +189,7 @@ interface TopologyToCheck {
   /** The name under which sentinels monitor its master; by default, `name`. */
   readonly masterName?: string | undefined;
   /** By default, the number of nodes passed. */
-  readonly size?: ExpectedNodeCounts;
+  readonly expectedNodeCounts?: ExpectedNodeCounts;
   /** Set if sentinels must list no removed nodes. A topology is ready without that. */
   readonly rejectsRemovedNodes?: boolean;
 }
@@ -228,12 +228,12 @@ export async function runReadinessChecks(
     },
   );
   const sentinels = nodes.filter((m) => m.role === 'sentinel');
-  const { size = { data: dataNodes.length, sentinels: sentinels.length } } = topology;
+  const { expectedNodeCounts: size = { data: dataNodes.length, sentinels: sentinels.length } } = topology;
   const expectedSentinelState = {
     name: topology.masterName ?? topology.name,
     master,
-    replicas: size.data - 1,
-    sentinels: size.sentinels,
+    replicaCount: size.data - 1,
+    sentinelCount: size.sentinels,
     rejectsRemovedNodes: topology.rejectsRemovedNodes ?? false,
   };
   // Without a master, waiting does not help.

@@ -23,9 +23,9 @@ const RESUME_RETRY_DELAY_MS = 100;
 /** A pause of the writes on a master. It lasts until released, or until it expires. */
 export interface WritePause {
   /** When the pause began (performance.now(), ms). */
-  readonly since: number;
+  readonly startedAtMs: number;
   /** When the pause may expire (performance.now(), ms). Counted from before the request, so it is never too late. */
-  readonly until: number;
+  readonly expiresAtMs: number;
   /** The master's replication offset after writes stopped, in bytes. */
   readonly offset: number;
   readonly replicationId: string;
@@ -76,13 +76,13 @@ export async function pauseWrites(
       ...(strategy === 'pause' ? writePauseCommands(strategy, durationMs) : []),
       ['INFO', 'replication'],
     ];
-    const replies = await master.connection.runAll(commands, replyTimeoutMs);
+    const replies = await master.connection.runAllOrThrow(commands, replyTimeoutMs);
     const info = parseInfo(String(replies.at(-1)));
     // The snapshot behind the plan may be a second old.
     if (info.get('role') !== 'master') throw new Failure(text('{0} is no longer the master', master.name));
     return {
-      since,
-      until: strategy === 'pause' ? since + durationMs : Number.POSITIVE_INFINITY,
+      startedAtMs: since,
+      expiresAtMs: strategy === 'pause' ? since + durationMs : Number.POSITIVE_INFINITY,
       offset: Number(info.get('master_repl_offset')),
       replicationId: info.get('master_replid') ?? '',
       release,
@@ -96,7 +96,7 @@ export async function pauseWrites(
 async function resumeWrites(master: PausedMaster, log: Log): Promise<void> {
   for (let attempt = 0; attempt < MAX_RESUME_ATTEMPTS; attempt++) {
     try {
-      const replies = await master.connection.batch([CLIENT_UNPAUSE_COMMAND], 500);
+      const replies = await master.connection.runAllSettled([CLIENT_UNPAUSE_COMMAND], 500);
       for (const reply of replies)
         if (reply instanceof ServerError) log.warn(`${master.name}: ${reply.message}`);
       return;

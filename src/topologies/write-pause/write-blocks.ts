@@ -11,6 +11,7 @@ import { timeLimits } from '../../core/time-limits';
 import type { RedisCommand } from '../nodes/commands';
 import { queryConfigValue, queryInfo } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
+import type { OperationScope } from '../nodes/operation-scope';
 import {
   CLIENT_UNPAUSE_COMMAND,
   REFUSE_WRITES_SETTINGS,
@@ -18,8 +19,7 @@ import {
   writePauseMethodOf,
 } from '../nodes/pause-commands';
 import { rethrowAsFailure } from '../nodes/server-errors';
-import type { Work } from '../nodes/task';
-import { settleAll } from '../nodes/wait';
+import { awaitAllThenThrow } from '../nodes/wait';
 import { changeSettingsTemporarily, type TemporaryChangesHandle } from '../temporary-changes/note-changes';
 
 /** If this process dies, clients wait for this long at most. A discard that has been ordered is over by then. */
@@ -40,12 +40,12 @@ export class WriteBlocks implements AsyncDisposable {
   /** By node id. */
   readonly #blocks = new Map<string, WriteBlock>();
 
-  constructor(private readonly work: Work) {}
+  constructor(private readonly scope: OperationScope) {}
 
   /** Does nothing on a read-only replica. @throws Failure */
-  async add(node: NodeSnapshot): Promise<void> {
+  async blockWritesOn(node: NodeSnapshot): Promise<void> {
     if (this.has(node)) return;
-    const block = new WriteBlock(this.work, node);
+    const block = new WriteBlock(this.scope, node);
     try {
       if (await block.begin()) this.#blocks.set(node.id, block);
       else await block.end();
@@ -96,7 +96,7 @@ export class WriteBlocks implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const blocks = [...this.#blocks.values()];
     this.#blocks.clear();
-    await settleAll(blocks.map((block) => block.end()));
+    await awaitAllThenThrow(blocks.map((block) => block.end()));
   }
 }
 
@@ -112,10 +112,10 @@ class WriteBlock {
   #endPromise: Promise<void> | undefined;
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     readonly node: NodeSnapshot,
   ) {
-    this.#connection = openDedicatedConnection(work.monitor, node);
+    this.#connection = openDedicatedConnection(scope.monitor, node);
   }
 
   get hasEnded(): boolean {
@@ -133,7 +133,7 @@ class WriteBlock {
 
   /** @returns false if the node takes no writes anyway @throws Failure, NoRoute, NoReply, ServerError */
   async begin(): Promise<boolean> {
-    const { monitor } = this.work;
+    const { monitor } = this.scope;
     const { node } = this;
     const server = { name: node.name, connection: this.#connection };
     this.#initialInfo = await queryInfo(server);
@@ -155,7 +155,7 @@ class WriteBlock {
    */
   #mustRefuseInsteadOfPause(): boolean {
     const { node } = this;
-    const topology = this.work.monitor.store.findNode(node.id)?.topology;
+    const topology = this.scope.monitor.store.findNode(node.id)?.topology;
     return (
       this.#initialInfo.get('role') === 'master' &&
       (this.#initialInfo.get('cluster_enabled') === '1' ||
@@ -168,7 +168,10 @@ class WriteBlock {
     const sentAt = Date.now();
     const previousExpiry = this.#pausedUntil ?? Number.POSITIVE_INFINITY;
     this.#pausedUntil ??= sentAt + PAUSE_DURATION_MS;
-    await this.#connection.runAll(writePauseCommands('pause', PAUSE_DURATION_MS), timeLimits.stalledReply);
+    await this.#connection.runAllOrThrow(
+      writePauseCommands('pause', PAUSE_DURATION_MS),
+      timeLimits.stalledReply,
+    );
     this.#mayHaveAcceptedWrites ||= Date.now() >= previousExpiry;
     this.#pausedUntil = sentAt + PAUSE_DURATION_MS;
   }
@@ -180,7 +183,7 @@ class WriteBlock {
   }
 
   async #renew(): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     try {
       const info = parseInfo(String(await this.#connection.run(['INFO'], timeLimits.stalledReply)));
       const hasRestarted = info.get('run_id') !== this.#initialInfo.get('run_id');
@@ -217,7 +220,7 @@ class WriteBlock {
   }
 
   async #release(hasStopped: boolean): Promise<void> {
-    const { log } = this.work.monitor;
+    const { log } = this.scope.monitor;
     const { name } = this.node;
     clearTimeout(this.#timer);
     // A renewal that is under way would pause the node again.

@@ -7,15 +7,15 @@ import { Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { getOrCreate } from '../../core/model/util/collections';
-import { fileKey, findUnsavedDocuments } from '../core/compose-documents';
+import { fileUriKey, findUnsavedDocuments } from '../core/compose-documents';
 
 /** One check of the project that a Compose file belongs to, with the text that is unsaved at this moment. */
 export class CheckedComposeProject {
   /** Undefined if the file is only a part of a project that was not found, or cannot be read. */
-  readonly choice: ComposeProjectChoice | undefined;
-  readonly lint: ProjectLint | undefined;
+  readonly projectChoice: ComposeProjectChoice | undefined;
+  readonly lintResult: ProjectLint | undefined;
   /** Why the project cannot be read. */
-  readonly failure: Failure | undefined;
+  readonly readFailure: Failure | undefined;
   /** Whether the project has a topology, or seems to have one if it cannot be read. */
   readonly hasTopology: boolean;
   /** The files that the check depends on, including those that do not exist. */
@@ -32,30 +32,35 @@ export class CheckedComposeProject {
   ) {
     const projectFiles = new ProjectFiles([], log, this.#readUnsavedText);
     try {
-      this.choice = projectOfFile(file, projectFiles);
-      this.lint =
-        this.choice && new ProjectLint(this.choice, { readUnsavedFile: this.#readUnsavedText, log });
+      this.projectChoice = projectOfFile(file, projectFiles);
+      this.lintResult =
+        this.projectChoice &&
+        new ProjectLint(this.projectChoice, { readUnsavedFile: this.#readUnsavedText, log });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      this.failure = error;
+      this.readFailure = error;
     }
-    this.hasTopology = this.failure
-      ? (this.choice?.files ?? [file]).some((one) => textSeemsToDefineTopology(projectFiles.read(one) ?? ''))
-      : (this.lint?.result.services.length ?? 0) > 0 || this.problems.length > 0;
-    this.inputFiles = [...new Set([file, ...this.#unsavedTexts.keys(), ...(this.lint?.inputFiles ?? [])])];
-    this.#inputFileKeys = new Set(this.inputFiles.map(fileKey));
+    this.hasTopology = this.readFailure
+      ? (this.projectChoice?.files ?? [file]).some((one) =>
+          textSeemsToDefineTopology(projectFiles.read(one) ?? ''),
+        )
+      : (this.lintResult?.result.redisServiceNames.length ?? 0) > 0 || this.problems.length > 0;
+    this.inputFiles = [
+      ...new Set([file, ...this.#unsavedTexts.keys(), ...(this.lintResult?.inputFiles ?? [])]),
+    ];
+    this.#inputFileKeys = new Set(this.inputFiles.map(fileUriKey));
   }
 
   get problems(): readonly LintProblem[] {
-    return this.lint?.result.problems ?? [];
+    return this.lintResult?.result.problems ?? [];
   }
 
-  /** @param key a {@link fileKey} */
+  /** @param key a {@link fileUriKey} */
   dependsOn(key: string): boolean {
     return this.#inputFileKeys.has(key);
   }
 
-  /** @param key the {@link fileKey} of a folder */
+  /** @param key the {@link fileUriKey} of a folder */
   dependsOnFolder(key: string): boolean {
     return [...this.#inputFileKeys].some((one) => one.startsWith(`${key}/`));
   }
@@ -65,18 +70,18 @@ export class CheckedComposeProject {
     return getOrCreate(
       this.#fixAttempts,
       scope,
-      () => this.lint?.planFix(scope) ?? { fix: undefined, withheldReasons: new Map() },
+      () => this.lintResult?.planFix(scope) ?? { fix: undefined, withheldReasons: new Map() },
     );
   }
 
   /** Only the attempt shows whether an edit also reaches an application, or another project. */
   hasSafeFix({ id, fixIsSafe }: LintProblem): boolean {
-    return fixIsSafe && this.attemptFix('safe').fix?.fixed.some((one) => one.id === id) === true;
+    return fixIsSafe && this.attemptFix('safe').fix?.fixedProblems.some((one) => one.id === id) === true;
   }
 
   /** The files with comments added that accept a problem; undefined if there is no place for such comments. */
   filesWithIgnoreComments(problem: LintProblem): readonly PatchedFile[] | undefined {
-    return getOrCreate(this.#ignoreEdits, problem, () => this.lint?.filesWithProblemIgnored(problem));
+    return getOrCreate(this.#ignoreEdits, problem, () => this.lintResult?.filesWithProblemIgnored(problem));
   }
 
   /**

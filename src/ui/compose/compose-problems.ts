@@ -3,7 +3,7 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { groupBy } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
-import { fileKey } from '../core/compose-documents';
+import { fileUriKey } from '../core/compose-documents';
 import { t } from '../core/localize';
 import { type ComposeNextStartCache, nextStartInputFiles } from '../core/next-start-cache';
 import type { CheckedComposeProject } from './checked-project';
@@ -64,17 +64,21 @@ export class ComposeProblems implements Disposable {
   #onDocumentEdited(key: string): void {
     // The editor has moved the diagnostics with the text, maybe away from where they belong.
     if (this.#publishedByFile.has(key)) this.#publishedByFile.set(key, '');
-    const runningProjectFiles = [...this.nextStarts.all.values()].flatMap(({ next }) =>
+    const runningProjectFiles = [...this.nextStarts.byTopologyId.values()].flatMap(({ prediction: next }) =>
       nextStartInputFiles(next),
     );
-    if (runningProjectFiles.some((file) => fileKey(file) === key)) this.#scheduleRefresh(TYPING_DELAY_MS);
+    if (runningProjectFiles.some((file) => fileUriKey(file) === key)) this.#scheduleRefresh(TYPING_DELAY_MS);
   }
 
   /** VS Code asks at each move of the cursor, in every file. */
   #provideCodeActions(request: CodeActionRequest): CodeAction[] {
     const { uri, context } = request;
     if (!this.#publishedByFile.has(uri.toString()) && !context.only) return [];
-    return provideComposeCodeActions(request, this.#projects.current(), listRunningProjects(this.nextStarts));
+    return provideComposeCodeActions(
+      request,
+      this.#projects.getCurrentProjects(),
+      listRunningProjects(this.nextStarts),
+    );
   }
 
   #scheduleRefresh(delayMs: number): void {
@@ -86,9 +90,9 @@ export class ComposeProblems implements Disposable {
     const previouslyPublished = this.#publishedByFile;
     this.#publishedByFile = new Map();
     try {
-      const projects = this.#projects.current();
+      const projects = this.#projects.getCurrentProjects();
       const problemMarkers = collectProblemMarkers(projects, listRunningProjects(this.nextStarts));
-      for (const fileMarkers of groupBy(problemMarkers, ({ place }) => fileKey(place.file))) {
+      for (const fileMarkers of groupBy(problemMarkers, ({ place }) => fileUriKey(place.file))) {
         const uri = Uri.file(fileMarkers[0].place.file);
         const serializedMarkers = JSON.stringify(fileMarkers);
         this.#publishedByFile.set(uri.toString(), serializedMarkers);
@@ -109,7 +113,7 @@ export class ComposeProblems implements Disposable {
     const document = window.activeTextEditor?.document;
     const project =
       document && projects.find((one) => one.hasTopology && one.dependsOn(document.uri.toString()));
-    const result = project?.lint?.result;
+    const result = project?.lintResult?.result;
     this.#statusItem.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
     if (!project || !result) return;
     this.#statusItem.name = t('Redis Topologies');

@@ -6,7 +6,7 @@ import {
   describeStepsAfterPatch,
   patchedFileNames,
 } from '../../compose/describe-start';
-import { describePatchCostBriefly } from '../../compose/lint/cautions';
+import { summarizePatchSideEffects } from '../../compose/lint/cautions';
 import {
   projectEngineAccessOf,
   ServerStopNotAllowed,
@@ -42,8 +42,9 @@ const FIX_FILES_COMMAND = 'redisTopologyLab.fixFiles';
  */
 export const fixFilesCommand: CommandHandler = async (baseContext, args) => {
   const topology = await pickTopologyToRead(baseContext, args, text('Select a Compose project'));
-  const context = baseContext.forEngineHosting(topology.id);
-  const refreshNextStart = () => withViewProgress(context.log, () => context.nextStarts.refresh(topology.id));
+  const context = baseContext.contextForEngineOf(topology.id);
+  const refreshNextStart = () =>
+    withViewProgress(context.log, () => context.nextStartCache.refresh(topology.id));
   let nextStart = await refreshNextStart();
   if (nextStart && (await askToSaveUnsavedFiles(nextStartInputFiles(nextStart))))
     nextStart = await refreshNextStart();
@@ -80,12 +81,17 @@ const previewPatch = (
   patch: ComposePatch,
 ): Promise<void> =>
   showPatchPreview({
-    files: patch.files,
+    files: patch.patchedFiles,
     reasons: nextStart.problems
       .filter(({ isPatched }) => isPatched)
-      .map(({ rule, what, places: [place], edits = [] }) => ({ rule, what, place, cure: edits })),
-    cautions: [
-      describePatchCostBriefly(patch) ? describeStepsAfterPatch(patch) : (describePatchCaveat(patch) ?? []),
+      .map(({ rule, what, filePositions: [place], edits = [] }) => ({
+        rule,
+        message: what,
+        position: place,
+        fixInstructions: edits,
+      })),
+    warnings: [
+      summarizePatchSideEffects(patch) ? describeStepsAfterPatch(patch) : (describePatchCaveat(patch) ?? []),
     ].flat(),
     apply: () => applyPatch(context, topologyId, nextStart, patch),
   });
@@ -120,7 +126,7 @@ export function serverRepairButtons(
   topologyId: string,
   files: readonly string[],
 ): NotificationButton[] {
-  const { monitor, diagnostics } = context.forEngineHosting(topologyId);
+  const { monitor, diagnostics } = context.contextForEngineOf(topologyId);
   const hasRunningNode = monitor.store
     .get(topologyId)
     ?.nodes.some(({ container }) => container?.state === 'running');
@@ -166,14 +172,18 @@ async function applyPatch(
     return fixFilesCommand(context, [topologyId, { agreed: patch.diff }]);
   const backups = await backUpServersAndWriteFiles(
     context,
-    patch.atStake ?? [],
+    patch.serversToBackUp ?? [],
     () => writeComposePatch(patch),
     () => assertPatchInputsUnchanged(patch),
   );
   await refreshAfterWrite(context, topologyId);
   showInfoNotification(
     context.log,
-    t('Changed {0}. {1}', patchedFileNames(patch), describeStepsAfterPatch({ ...patch, backups })),
+    t(
+      'Changed {0}. {1}',
+      patchedFileNames(patch),
+      describeStepsAfterPatch({ ...patch, backupRemarks: backups }),
+    ),
     ...serverRepairButtons(context, topologyId, nextStartInputFiles(nextStart)),
     {
       title: t('Undo'),
@@ -186,20 +196,23 @@ async function applyPatch(
 }
 
 async function undoPatch(context: CommandContext, topologyId: string, patch: ComposePatch): Promise<void> {
-  const [unsavedDocument] = findUnsavedDocuments(patch.files.map(({ path }) => path));
+  const [unsavedDocument] = findUnsavedDocuments(patch.patchedFiles.map(({ path }) => path));
   if (unsavedDocument) {
     const name = workspace.asRelativePath(unsavedDocument.uri);
     throw new Failure(text('{0} has unsaved changes, so no file was changed', name), {
       next: text('Use Undo in its editor.'),
     });
   }
-  const files = patch.files.map((file) => ({ ...file, before: file.after, after: file.before }));
-  await writeComposePatch({ files });
+  const files = patch.patchedFiles.map((file) => ({ ...file, before: file.after, after: file.before }));
+  await writeComposePatch({ patchedFiles: files });
   await refreshAfterWrite(context, topologyId);
 }
 
 /** A patch is written on disk, where encodings and line ends stay as they are. An open editor follows, and can undo that. */
-async function refreshAfterWrite({ nextStarts }: CommandContext, topologyId: string): Promise<void> {
+async function refreshAfterWrite(
+  { nextStartCache: nextStarts }: CommandContext,
+  topologyId: string,
+): Promise<void> {
   await closePatchPreview();
   await nextStarts.refresh(topologyId);
 }
@@ -227,12 +240,12 @@ export function warnOfNextStartProblems(
 
 /** Opens a line that causes a problem. The dashboard cannot use this to open any other file. @throws Failure */
 export async function revealProblemCause(
-  { nextStarts }: CommandContext,
+  { nextStartCache: nextStarts }: CommandContext,
   topologyId: string,
   file: string,
   line: number,
 ): Promise<void> {
-  const locations = nextStarts.of(topologyId)?.problems.flatMap((problem) => problem.places);
+  const locations = nextStarts.predictionOf(topologyId)?.problems.flatMap((problem) => problem.filePositions);
   const location = locations?.find((one) => one.file === file && one.line === line);
   if (!location) throw new Failure(text('This problem no longer exists.'));
   await window.showTextDocument(Uri.file(location.file), { selection: filePositionToRange(location) });
@@ -246,14 +259,14 @@ export async function backUpServersAndWriteFiles(
   context: CommandContext,
   serversToBackUp: readonly ServerToBackUp[],
   writeFiles: () => Promise<void>,
-  assertFilesCurrent: NonNullable<WriteAfterBackupsOptions['check']>,
+  assertFilesCurrent: NonNullable<WriteAfterBackupsOptions['checkBeforeStopping']>,
 ): Promise<Text[]> {
   if (serversToBackUp.length === 0) return writeFiles().then(() => []);
   const writeWithProgress = (stopsServers: boolean): Promise<Text[]> =>
     runWithProgressAndLossPrompt(context, t('Applying the fix'), (operation) =>
       writeAfterBackups(projectEngineAccessOf(context), serversToBackUp, operation, writeFiles, {
         stopsServers,
-        check: assertFilesCurrent,
+        checkBeforeStopping: assertFilesCurrent,
       }),
     );
   try {

@@ -4,10 +4,10 @@ import { EndOfLine, Range, type TextDocument, TextEdit, Uri, WorkspaceEdit, wind
 import { describeStepsAfterPatch } from '../../compose/describe-start';
 import {
   cautionsAndRisksOfFix,
-  describePatchCostBriefly,
   fixNeedsConsent,
   isComposeDownCaution,
-  rewordCostsForAutomaticBackup,
+  rewordSideEffectsForBackup,
+  summarizePatchSideEffects,
 } from '../../compose/lint/cautions';
 import { lintReportDocument } from '../../compose/lint/lint-document';
 import type { ProjectLint } from '../../compose/lint/lint-project';
@@ -63,15 +63,15 @@ export const checkComposeCommand: CommandHandler = async (context, [fileArgument
 /** Makes the edit that a code action has offered. Without one, it previews the fix of all problems. */
 export const fixComposeCommand: CommandHandler = async (context, [fileArgument, offeredEdit]) => {
   if (isOfferedEdit(offeredEdit) && offeredEdit.kind === 'patch') {
-    const patch = context.nextStarts.of(offeredEdit.topologyId)?.patch;
-    if (patch && describePatchCostBriefly(patch)) await confirmCost([describeStepsAfterPatch(patch)]);
+    const patch = context.nextStartCache.predictionOf(offeredEdit.topologyId)?.patch;
+    if (patch && summarizePatchSideEffects(patch)) await confirmSideEffects([describeStepsAfterPatch(patch)]);
     return fixFilesCommand(context, [offeredEdit.topologyId, { agreed: offeredEdit.diff }]);
   }
   const uri = await chooseComposeFile(fileArgument);
   if (isOfferedEdit(offeredEdit)) return applyOfferedEdit(context, uri.fsPath, offeredEdit);
   const checks = checkProject(context, uri.fsPath);
   requireLint(checks.project);
-  const projectWithPatch = checks.running.find(({ nextStart }) => nextStart.patch);
+  const projectWithPatch = checks.runningProjects.find(({ nextStart }) => nextStart.patch);
   const fix = findAllowedFix(checks, 'all');
   if (projectWithPatch && (!fix || projectWithPatch.isUpToDateFor(uri.fsPath)))
     return fixFilesCommand(context, [projectWithPatch.topologyId]);
@@ -81,22 +81,25 @@ export const fixComposeCommand: CommandHandler = async (context, [fileArgument, 
       t('Nothing in {0} can be fixed automatically.', workspace.asRelativePath(uri)),
       commandButton(t('Show Details'), 'redisTopologyLab.checkCompose', uri),
     );
-  const { files, fixed } = fix;
-  const cautions = await applicableCosts(context, fix);
+  const { patchedFiles: files, fixedProblems: fixed } = fix;
+  const cautions = await applicableSideEffects(context, fix);
   const apply = async (): Promise<void> => {
     await applyOfferedEdit(context, uri.fsPath, { kind: 'all', files }, { isCautioned: true });
     await closePatchPreview();
   };
-  await showPatchPreview({ files, reasons: fixed, cautions, apply });
+  await showPatchPreview({ files, reasons: fixed, warnings: cautions, apply });
 };
 
 const isOfferedEdit = (value: unknown): value is OfferedEdit => isRecord(value) && Array.isArray(value.files);
 
-const checkProject = ({ log, nextStarts }: CommandContext, file: string): ComposeProjectChecks =>
+const checkProject = (
+  { log, nextStartCache: nextStarts }: CommandContext,
+  file: string,
+): ComposeProjectChecks =>
   combineProjectChecks(new CheckedComposeProject(file, log), listRunningProjects(nextStarts));
 
 /** @throws Failure */
-function requireLint({ lint, failure, file }: CheckedComposeProject): ProjectLint {
+function requireLint({ lintResult: lint, readFailure: failure, file }: CheckedComposeProject): ProjectLint {
   if (lint) return lint;
   if (failure) throw failure;
   const name = workspace.asRelativePath(file);
@@ -129,15 +132,16 @@ const normalizedTextsOf = (files: readonly PatchedFile[] = []): string[][] =>
  * @throws Failure if the result differs from the offer
  */
 function recomputeEdit(context: CommandContext, file: string, offeredEdit: OfferedEdit) {
-  const { project, running } = checkProject(context, file);
+  const { project, runningProjects: running } = checkProject(context, file);
   const problem = project.problems.find(
     ({ id }) => 'problemId' in offeredEdit && id === offeredEdit.problemId,
   );
   const scope = offeredEdit.kind === 'all' || offeredEdit.kind === 'safe' ? offeredEdit.kind : problem;
   if (!scope) throw outdatedFixFailure();
-  const fix = offeredEdit.kind === 'accept' ? undefined : findAllowedFix({ project, running }, scope);
+  const fix =
+    offeredEdit.kind === 'accept' ? undefined : findAllowedFix({ project, runningProjects: running }, scope);
   const files =
-    offeredEdit.kind === 'accept' && problem ? project.filesWithIgnoreComments(problem) : fix?.files;
+    offeredEdit.kind === 'accept' && problem ? project.filesWithIgnoreComments(problem) : fix?.patchedFiles;
   if (!files || !deepEqual(normalizedTextsOf(files), normalizedTextsOf(offeredEdit.files)))
     throw outdatedFixFailure();
   return { project, running, fix, files };
@@ -147,18 +151,19 @@ async function applyOfferedEdit(
   context: CommandContext,
   file: string,
   offeredEdit: OfferedEdit,
-  { isCautioned: wereCostsShown = false } = {},
+  { isCautioned: wereSideEffectsShown = false } = {},
 ): Promise<void> {
   let currentEdit = recomputeEdit(context, file, offeredEdit);
   const savingFileKey = offeredEdit.kind === 'safe' ? offeredEdit.saving : undefined;
   const needsConsent = currentEdit.fix && fixNeedsConsent(currentEdit.fix);
-  if (currentEdit.fix && needsConsent && !wereCostsShown) {
-    await confirmCost(await applicableCosts(context, currentEdit.fix));
+  if (currentEdit.fix && needsConsent && !wereSideEffectsShown) {
+    await confirmSideEffects(await applicableSideEffects(context, currentEdit.fix));
     currentEdit = recomputeEdit(context, file, offeredEdit);
   }
   // Compose reads the saved files, and what they name may be a stranger's.
   const mayValidateWithCompose =
-    context.isTrusted?.() !== false && findUnsavedDocuments(currentEdit.project.inputFiles).length === 0;
+    context.isWorkspaceTrusted?.() !== false &&
+    findUnsavedDocuments(currentEdit.project.inputFiles).length === 0;
   if (!('problemId' in offeredEdit) && !savingFileKey && currentEdit.fix && mayValidateWithCompose) {
     await validateWithCompose(requireLint(currentEdit.project), currentEdit.fix);
     currentEdit = recomputeEdit(context, file, offeredEdit);
@@ -179,7 +184,7 @@ async function applyOfferedEdit(
   // Without a button, a notification shows only the start of its text.
   const buttons = [{ title: t('OK'), run: () => {} }];
   for (const backupMessage of backupMessages) context.notify(backupMessage, { severity: 'warning', buttons });
-  if (!wereCostsShown && !needsConsent)
+  if (!wereSideEffectsShown && !needsConsent)
     for (const caution of cautionsAndRisksOfFix(fix))
       context.notify(caution, { severity: 'warning', buttons });
   const [repairButton] = running.flatMap(({ topologyId }) =>
@@ -224,24 +229,25 @@ async function validateWithCompose(lint: ProjectLint, fix: LintFix): Promise<voi
 }
 
 /** Keys in a volume outlive their container, so only the warning about “down” depends on containers. */
-async function applicableCosts(context: CommandContext, fix: LintFix): Promise<Text[]> {
-  const costs = rewordCostsForAutomaticBackup(cautionsAndRisksOfFix(fix));
+async function applicableSideEffects(context: CommandContext, fix: LintFix): Promise<Text[]> {
+  const sideEffects = rewordSideEffectsForBackup(cautionsAndRisksOfFix(fix));
   const hasNothingToLoseOnDown =
-    costs.some(isComposeDownCaution) && (await hasNoContainers(context, fix.result.services));
-  return hasNothingToLoseOnDown ? costs.filter((one) => !isComposeDownCaution(one)) : costs;
+    sideEffects.some(isComposeDownCaution) &&
+    (await hasNoContainers(context, fix.resultAfterFix.redisServiceNames));
+  return hasNothingToLoseOnDown ? sideEffects.filter((one) => !isComposeDownCaution(one)) : sideEffects;
 }
 
 /** Asks only engines that are connected already. It goes by the services, as a project can be started under any name. */
 async function hasNoContainers(
-  { sessions, log }: CommandContext,
+  { engineSessions: sessions, log }: CommandContext,
   services: readonly string[],
 ): Promise<boolean> {
-  if (!sessions.all.every(({ monitor }) => monitor.store.listed)) return false;
+  if (!sessions.all.every(({ monitor }) => monitor.store.hasBeenListed)) return false;
   try {
     const rows = await Promise.all(
       sessions.all.map(async ({ monitor }) => listAllContainers(await monitor.connect())),
     );
-    return !rows.flat().some(({ facts }) => services.includes(facts.service ?? ''));
+    return !rows.flat().some(({ facts }) => services.includes(facts.composeService ?? ''));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     log.warn(`containers of a Compose project: ${errorMessage(error)}`);
@@ -250,8 +256,8 @@ async function hasNoContainers(
 }
 
 /** Asks the user to accept the costs of a fix, before any file is changed. @throws Cancelled */
-const confirmCost = (costs: readonly Text[]): Promise<unknown> =>
-  askInDialog(t('Apply this fix?'), costs.map(localize).join('\n\n'), t('Apply'));
+const confirmSideEffects = (sideEffects: readonly Text[]): Promise<unknown> =>
+  askInDialog(t('Apply this fix?'), sideEffects.map(localize).join('\n\n'), t('Apply'));
 
 const outdatedFixFailure = (): Failure =>
   new Failure(text('The files have changed since this fix was offered, so nothing was changed'), {
@@ -271,7 +277,7 @@ const unsavedChangesFailure = (documents: readonly TextDocument[]): Failure =>
 /**
  * Changes files as typing would: the edit is unsaved, and can be undone.
  * @param projectFiles all files of their project
- * @param savingFileKey the `fileKey` of the file whose saving has asked for the edit
+ * @param savingFileKey the `fileUriKey` of the file whose saving has asked for the edit
  * @throws Failure if one of the files has changed, or they could not be saved together
  */
 async function editFiles(
@@ -295,7 +301,7 @@ async function editFiles(
     const unsavedDocuments = documents.filter((one) => one.isDirty || isSaving(one));
     if (unsavedDocuments.length > 0) throw unsavedChangesFailure(unsavedDocuments);
     // The editor shows other characters than the file has, as for comments in GBK, and saving would destroy them.
-    return writeComposePatch({ files });
+    return writeComposePatch({ patchedFiles: files });
   }
   const edit = new WorkspaceEdit();
   for (const { file, document } of openedFiles) {

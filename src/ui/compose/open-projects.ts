@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Disposable, RelativePattern, Uri, window, workspace } from 'vscode';
 import type { Log } from '../../core/model/log';
-import { fileKeysInTabs, isComposeDocument } from '../core/compose-documents';
+import { fileUriKeysInTabs, isComposeDocument } from '../core/compose-documents';
 import { settings } from '../core/settings';
 import { CheckedComposeProject } from './checked-project';
 
@@ -38,8 +38,8 @@ export class OpenComposeProjects implements Disposable {
   }
 
   /** Returns the projects, and first checks again those whose files have changed. */
-  current(): CheckedComposeProject[] {
-    const openFileKeys = settings.isLintEnabled() ? fileKeysInTabs() : new Set<string>();
+  getCurrentProjects(): CheckedComposeProject[] {
+    const openFileKeys = settings.isLintEnabled() ? fileUriKeysInTabs() : new Set<string>();
     for (const [file, project] of this.#projectsByFile)
       if (![...openFileKeys].some((key) => project.dependsOn(key))) this.#projectsByFile.delete(file);
     const newlyOpenedFiles = workspace.textDocuments

@@ -28,16 +28,16 @@ const PATCHED_FILE_SCHEME = 'redis-topology-patch';
 /** A problem that a patch fixes. */
 export interface PatchReason {
   readonly rule: string;
-  readonly what: Text;
-  readonly place: FilePosition | undefined;
+  readonly message: Text;
+  readonly position: FilePosition | undefined;
   /** A description of each edit that fixes the problem. */
-  readonly cure: readonly Text[];
+  readonly fixInstructions: readonly Text[];
 }
 
 export interface PatchPreview {
   readonly files: readonly PatchedFile[];
   readonly reasons: readonly PatchReason[];
-  readonly cautions: readonly Text[];
+  readonly warnings: readonly Text[];
   /** @throws Failure, Cancelled */
   readonly apply: () => Promise<void>;
 }
@@ -87,7 +87,7 @@ export async function showPatchPreview(preview: PatchPreview): Promise<void> {
 
 /** Shows each reason below the edit that is nearest to its problem, and the cautions below the first edit. */
 function showReasonComments(
-  { files, reasons, cautions }: PatchPreview,
+  { files, reasons, warnings: cautions }: PatchPreview,
   patchedUriOf: (file: PatchedFile) => Uri,
 ): Disposable {
   const controller = comments.createCommentController('redisTopologyLab.patch', t('Redis Topologies'));
@@ -127,12 +127,16 @@ function showReasonComments(
     thread.collapsibleState = CommentThreadCollapsibleState.Expanded;
   };
   addThread(undefined, t('Caution'), t('Before you apply it'), cautions.map(markdownOf));
-  for (const reasonGroup of groupBy(reasons, ({ place }) => JSON.stringify(commentPositionOf(place))))
+  for (const reasonGroup of groupBy(reasons, ({ position: place }) =>
+    JSON.stringify(commentPositionOf(place)),
+  ))
     addThread(
-      reasonGroup[0].place,
+      reasonGroup[0].position,
       t('Why'),
       [...new Set(reasonGroup.map(({ rule }) => rule))].join(', '),
-      reasonGroup.map(({ what, cure }) => [what, ...cure].map(markdownOf).join('\n- ')),
+      reasonGroup.map(({ message: what, fixInstructions: cure }) =>
+        [what, ...cure].map(markdownOf).join('\n- '),
+      ),
     );
   return controller;
 }

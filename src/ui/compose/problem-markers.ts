@@ -1,12 +1,12 @@
 /** The entries of Problems, from the checks of files and of running projects together. */
 import { Diagnostic, DiagnosticSeverity, Range, Uri } from 'vscode';
 import type { LintProblem } from '../../compose/lint/lint-result';
-import { UnreadableFile } from '../../compose/read/limits';
+import { UnreadableFileFailure } from '../../compose/read/limits';
 import { describeWithCause } from '../../core/model/failure';
 import type { FilePosition } from '../../core/model/file-location';
 import type { NextStartProblem } from '../../core/model/observed/next-start';
 import { firstOfEach } from '../../core/model/util/collections';
-import { fileKey } from '../core/compose-documents';
+import { fileUriKey } from '../core/compose-documents';
 import { localize, t } from '../core/localize';
 import type { CheckedComposeProject } from './checked-project';
 import type { RunningComposeProject } from './running-project';
@@ -24,7 +24,7 @@ export interface ProblemMarker {
 
 /** A key that is the same for a problem, whichever of the two checks has found it. */
 export const problemMarkerKey = (rule: string | undefined, { file, line }: FilePosition): string =>
-  `${rule} ${line} ${fileKey(file)}`;
+  `${rule} ${line} ${fileUriKey(file)}`;
 
 /**
  * Where both checks have found a problem, the marker of the running project is shown: it also says how the servers are
@@ -36,7 +36,7 @@ export function collectProblemMarkers(
 ): ProblemMarker[] {
   const runningMarkers = runningProjects.flatMap((runningProject) =>
     runningProject.nextStart.problems.flatMap((problem) =>
-      problem.places
+      problem.filePositions
         .filter(({ file }) => runningProject.isUpToDateFor(file))
         .map((position) => runningProjectMarker(problem, position, runningProject)),
     ),
@@ -84,23 +84,27 @@ function runningProjectMarker(
     lines: [
       ...(finding ? [localize(finding.what)] : []),
       t('At the next start: {0}', problem.what),
-      ...problem.byHand.map(localize),
+      ...problem.manualSteps.map(localize),
     ],
   };
 }
 
 function lintMarker(problem: LintProblem, runningProjects: readonly RunningComposeProject[]): ProblemMarker {
-  const { place, rule, severity, what, mayBeFixed, cure } = problem;
+  const { position: place, rule, severity, message: what, mayBeFixed, fixInstructions: cure } = problem;
   const [unpatchedProblem] = runningProjects.flatMap((one) => one.findProblemLeftToUser(rule) ?? []);
-  const advice = mayBeFixed ? (unpatchedProblem?.byHand ?? []) : cure;
+  const advice = mayBeFixed ? (unpatchedProblem?.manualSteps ?? []) : cure;
   return { place, rule, isError: severity === 'error', lines: [what, ...advice].map(localize) };
 }
 
 /** Without this marker, an empty Problems view would suggest that all is well. */
-function unreadableProjectMarkers({ file, failure, hasTopology }: CheckedComposeProject): ProblemMarker[] {
+function unreadableProjectMarkers({
+  file,
+  readFailure: failure,
+  hasTopology,
+}: CheckedComposeProject): ProblemMarker[] {
   if (!failure || !hasTopology) return [];
   const location =
-    failure instanceof UnreadableFile ? failure.place : { file, line: 1, column: 1, endColumn: 1 };
+    failure instanceof UnreadableFileFailure ? failure.position : { file, line: 1, column: 1, endColumn: 1 };
   return [
     { place: location, isError: false, lines: [t('Redis was not checked. {0}', describeWithCause(failure))] },
   ];

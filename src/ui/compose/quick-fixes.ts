@@ -11,7 +11,7 @@ import {
   type Range,
   Uri,
 } from 'vscode';
-import { describeFixCostBriefly, describePatchCostBriefly } from '../../compose/lint/cautions';
+import { summarizeFixSideEffects, summarizePatchSideEffects } from '../../compose/lint/cautions';
 import type { LintFix, LintFixScope, LintProblem } from '../../compose/lint/lint-result';
 import type { LintRule } from '../../compose/rules';
 import type { FilePosition } from '../../core/model/file-location';
@@ -19,7 +19,7 @@ import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
-import { fileKey } from '../core/compose-documents';
+import { fileUriKey } from '../core/compose-documents';
 import { joinNames, localize, t } from '../core/localize';
 import type { CheckedComposeProject } from './checked-project';
 import type { RunningComposeProject } from './running-project';
@@ -45,7 +45,7 @@ export interface CodeActionRequest {
 /** The check of a project's files, with the checks of its containers. */
 export interface ComposeProjectChecks {
   readonly project: CheckedComposeProject;
-  readonly running: readonly RunningComposeProject[];
+  readonly runningProjects: readonly RunningComposeProject[];
 }
 
 export const combineProjectChecks = (
@@ -53,7 +53,7 @@ export const combineProjectChecks = (
   runningProjects: readonly RunningComposeProject[],
 ): ComposeProjectChecks => ({
   project,
-  running: runningProjects.filter((one) => one.isSameProjectAs(project)),
+  runningProjects: runningProjects.filter((one) => one.isSameProjectAs(project)),
 });
 
 export function provideComposeCodeActions(
@@ -71,16 +71,16 @@ export function provideComposeCodeActions(
       .slice(0, 1);
   }
   const isInRange = ({ file, line }: FilePosition): boolean =>
-    range.start.line < line && line <= range.end.line + 1 && fileKey(file) === key;
+    range.start.line < line && line <= range.end.line + 1 && fileUriKey(file) === key;
   const projectsWithPatch = running.filter(({ nextStart }) =>
-    nextStart.problems.some(({ isPatched, places }) => isPatched && places.some(isInRange)),
+    nextStart.problems.some(({ isPatched, filePositions: places }) => isPatched && places.some(isInRange)),
   );
   const upToDateProjects = projectsWithPatch.filter((one) => one.isUpToDateFor(uri.fsPath));
   const actions = projects.flatMap((project) => {
-    const problemsInRange = project.problems.filter(({ place }) => isInRange(place));
+    const problemsInRange = project.problems.filter(({ position: place }) => isInRange(place));
     const checks = combineProjectChecks(project, running);
     const offersFixAll =
-      problemsInRange.length > 0 && !checks.running.some((one) => upToDateProjects.includes(one));
+      problemsInRange.length > 0 && !checks.runningProjects.some((one) => upToDateProjects.includes(one));
     return [
       ...problemsInRange.flatMap((problem) => singleFixActions(checks, problem, context)),
       ...(problemsInRange.length > 0 ? safeFixActions(checks) : []),
@@ -90,7 +90,7 @@ export function provideComposeCodeActions(
   actions.sort((a, b) => Number(b.isPreferred === true) - Number(a.isPreferred === true));
   const ignoreActions = projects.flatMap((project) =>
     project.problems
-      .filter(({ place }) => isInRange(place))
+      .filter(({ position: place }) => isInRange(place))
       .flatMap((one) => ignoreProblemActions(project, one)),
   );
   // Several open files may be of one project.
@@ -101,7 +101,7 @@ export function provideComposeCodeActions(
 }
 
 export function findAllowedFix(
-  { project, running }: ComposeProjectChecks,
+  { project, runningProjects: running }: ComposeProjectChecks,
   scope: LintFixScope,
 ): LintFix | undefined {
   const { fix } = project.attemptFix(scope);
@@ -110,7 +110,7 @@ export function findAllowedFix(
 
 /** Why a problem has no Quick Fix, although one was tried. */
 export function whyFixIsWithheld(
-  { project, running }: ComposeProjectChecks,
+  { project, runningProjects: running }: ComposeProjectChecks,
   problem: LintProblem,
 ): Text | undefined {
   if (!problem.mayBeFixed) return undefined;
@@ -118,8 +118,8 @@ export function whyFixIsWithheld(
   return fix ? running.flatMap((one) => one.whyFixIsRefused(fix) ?? [])[0] : withheldReasons.get(problem.id);
 }
 
-const titleWithCost = (title: string, cost: Text | undefined): string =>
-  cost ? t('{0} ({1})', title, cost) : title;
+const titleWithSideEffect = (title: string, sideEffect: Text | undefined): string =>
+  sideEffect ? t('{0} ({1})', title, sideEffect) : title;
 
 function commandAction(
   title: string,
@@ -157,16 +157,19 @@ function singleFixActions(
       : t('Show how to fix {0} by hand', problem.rule);
     return [commandAction(title, 'redisTopologyLab.checkCompose', [Uri.file(project.file)])];
   }
-  const cost =
-    describeFixCostBriefly(fix) ??
+  const sideEffect =
+    summarizeFixSideEffects(fix) ??
     (project.hasSafeFix(problem) ? undefined : text('may affect other services'));
-  const fixAction = editAction(titleWithCost(localize(fix.title), cost), project, {
+  const fixAction = editAction(titleWithSideEffect(localize(fix.title), sideEffect), project, {
     kind: 'one',
     problemId: problem.id,
-    files: fix.files,
+    files: fix.patchedFiles,
   });
   return [
-    Object.assign(fixAction, { diagnostics: diagnosticsOfRule(problem.rule, context), isPreferred: !cost }),
+    Object.assign(fixAction, {
+      diagnostics: diagnosticsOfRule(problem.rule, context),
+      isPreferred: !sideEffect,
+    }),
   ];
 }
 
@@ -177,24 +180,24 @@ function safeFixActions(
 ): CodeAction[] {
   const { project } = checks;
   const fix = project.problems.some(({ fixIsSafe }) => fixIsSafe) && findAllowedFix(checks, 'safe');
-  if (!fix || describeFixCostBriefly(fix)) return [];
+  if (!fix || summarizeFixSideEffects(fix)) return [];
   return [
     editAction(
       t('Apply all safe Redis fixes'),
       project,
-      { kind: 'safe', files: fix.files, saving: savingFileKey },
+      { kind: 'safe', files: fix.patchedFiles, saving: savingFileKey },
       kind,
     ),
   ];
 }
 
 function fixAllActions(checks: ComposeProjectChecks): CodeAction[] {
-  const { project, running } = checks;
+  const { project, runningProjects: running } = checks;
   const fix = findAllowedFix(checks, 'all');
   if (!fix) return running.filter(({ nextStart }) => nextStart.patch).map(previewPatchAction);
-  const title = titleWithCost(t('Fix all Redis problems'), describeFixCostBriefly(fix));
+  const title = titleWithSideEffect(t('Fix all Redis problems'), summarizeFixSideEffects(fix));
   return [
-    editAction(title, project, { kind: 'all', files: fix.files }),
+    editAction(title, project, { kind: 'all', files: fix.patchedFiles }),
     editAction(t('Preview all Redis fixes'), project),
   ];
 }
@@ -206,8 +209,8 @@ function patchActions(runningProject: RunningComposeProject): CodeAction[] {
   const { topologyId, nextStart } = runningProject;
   const { patch } = nextStart;
   if (!patch) return [previewPatchAction(runningProject)];
-  const offeredEdit: OfferedEdit = { kind: 'patch', topologyId, diff: patch.diff, files: patch.files };
-  const title = titleWithCost(t('Fix all Redis problems'), describePatchCostBriefly(patch));
+  const offeredEdit: OfferedEdit = { kind: 'patch', topologyId, diff: patch.diff, files: patch.patchedFiles };
+  const title = titleWithSideEffect(t('Fix all Redis problems'), summarizePatchSideEffects(patch));
   return [
     commandAction(title, 'redisTopologyLab.fixCompose', [undefined, offeredEdit]),
     previewPatchAction(runningProject),

@@ -6,7 +6,7 @@ import type { NextStartPrediction, NextStartProblem } from '../../core/model/obs
 import type { Finding } from '../../core/model/rules/rule';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
-import { fileKey, findUnsavedDocuments } from '../core/compose-documents';
+import { fileUriKey, findUnsavedDocuments } from '../core/compose-documents';
 import {
   type CheckedNextStart,
   type ComposeNextStartCache,
@@ -18,7 +18,8 @@ import { isChangeContainedIn } from './text-changes';
 const modifiedAt = (file: string): number | undefined => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 
 const modificationTimesOf = memoizeByObject(
-  ({ next }: CheckedNextStart) => new Map(nextStartInputFiles(next).map((file) => [file, modifiedAt(file)])),
+  ({ prediction: next }: CheckedNextStart) =>
+    new Map(nextStartInputFiles(next).map((file) => [file, modifiedAt(file)])),
 );
 
 /**
@@ -34,14 +35,14 @@ export class RunningComposeProject {
     readonly topologyId: string,
     checkedNextStart: CheckedNextStart,
   ) {
-    this.nextStart = checkedNextStart.next;
+    this.nextStart = checkedNextStart.prediction;
     this.findings = checkedNextStart.findings;
     this.#modificationTimes = modificationTimesOf(checkedNextStart);
   }
 
-  isSameProjectAs({ choice }: CheckedComposeProject): boolean {
-    const composeFileKeys = this.nextStart.files.map(fileKey);
-    return choice?.files.some((file) => composeFileKeys.includes(fileKey(file))) ?? false;
+  isSameProjectAs({ projectChoice: choice }: CheckedComposeProject): boolean {
+    const composeFileKeys = this.nextStart.files.map(fileUriKey);
+    return choice?.files.some((file) => composeFileKeys.includes(fileUriKey(file))) ?? false;
   }
 
   /**
@@ -61,11 +62,11 @@ export class RunningComposeProject {
   findProblemLeftToUser(rule: LintRule): NextStartProblem | undefined {
     const { obstacle, problems } = this.nextStart;
     // With an obstacle, the check has tried no patch at all.
-    return problems.find((one) => one.rule === rule && (obstacle ? one.isForUser : !one.isPatched));
+    return problems.find((one) => one.rule === rule && (obstacle ? one.needsManualFix : !one.isPatched));
   }
 
   /** Whether a fix from the files alone does nothing that this check has refused, or would do in another way. */
-  allowsFix({ fixed, files }: LintFix): boolean {
+  allowsFix({ fixedProblems: fixed, patchedFiles: files }: LintFix): boolean {
     const { patch, problems } = this.nextStart;
     if (fixed.some(({ rule }) => this.findProblemLeftToUser(rule))) return false;
     // The files' master may not be the one that has the data.
@@ -74,14 +75,14 @@ export class RunningComposeProject {
     // Where the patch gives the present master a fixed address, that master's name leads to the same roles.
     const isHarmless =
       !problems.some(({ losesData }) => losesData) &&
-      !fixed.some(({ risk }) => risk && isKeyLossCaution(risk));
+      !fixed.some(({ fixRisk: risk }) => risk && isKeyLossCaution(risk));
     const [master, ...otherMasters] = patch.dataRetention.filter(({ isMaster }) => isMaster);
     const hostnameWords =
       isHarmless && master && otherMasters.length === 0
         ? [master.service, 'sentinel', 'resolve-hostnames', 'yes']
         : [];
     return files.every((file) => {
-      const patchedFile = patch.files.find(({ path }) => fileKey(path) === fileKey(file.path));
+      const patchedFile = patch.patchedFiles.find(({ path }) => fileUriKey(path) === fileUriKey(file.path));
       return isChangeContainedIn(file, patchedFile, hostnameWords);
     });
   }
@@ -89,11 +90,13 @@ export class RunningComposeProject {
   /** Why this check does not allow a fix; undefined if it does. */
   whyFixIsRefused(fix: LintFix): Text | undefined {
     if (this.allowsFix(fix)) return undefined;
-    const [problemLeftToUser] = fix.fixed.flatMap(({ rule }) => this.findProblemLeftToUser(rule) ?? []);
+    const [problemLeftToUser] = fix.fixedProblems.flatMap(
+      ({ rule }) => this.findProblemLeftToUser(rule) ?? [],
+    );
     return problemLeftToUser
       ? text(
           'This is not fixed, because of the project’s containers: {0}',
-          joinTexts(problemLeftToUser.byHand, ' ') ?? problemLeftToUser.what,
+          joinTexts(problemLeftToUser.manualSteps, ' ') ?? problemLeftToUser.what,
         )
       : text(
           'This is not fixed from the files alone, because the running servers need another edit. Preview all Redis fixes to see it.',
@@ -103,6 +106,6 @@ export class RunningComposeProject {
 
 /** The running projects that the tree or a dashboard has shown. No engine is queried. */
 export const listRunningProjects = (nextStarts: ComposeNextStartCache): RunningComposeProject[] =>
-  [...nextStarts.all]
-    .filter(([, { next }]) => next.isRead)
+  [...nextStarts.byTopologyId]
+    .filter(([, { prediction: next }]) => next.wereFilesRead)
     .map(([id, checkedNextStart]) => new RunningComposeProject(id, checkedNextStart));

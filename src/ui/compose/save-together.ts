@@ -5,20 +5,20 @@
 import { Disposable, type TextDocument, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { fileKey, joinDocumentNames } from '../core/compose-documents';
+import { fileUriKey, joinDocumentNames } from '../core/compose-documents';
 import { showInfoNotification } from '../core/dialogs/inform';
 import { t } from '../core/localize';
 import type { NotificationButton } from '../core/notice';
 
-interface FixedFile {
-  /** The {@link fileKey} of each file of its project. */
+interface FileWithAppliedFix {
+  /** The {@link fileUriKey} of each file of its project. */
   readonly projectFileKeys: ReadonlySet<string>;
   /** Its versions that have no unsaved edit of the user's: after the fix, and after Undo. */
   readonly textsWithoutUserEdits: readonly string[];
   state?: 'saving' | 'leftBehind' | undefined;
 }
 
-const fixedFiles = new Map<TextDocument, FixedFile>();
+const fixedFiles = new Map<TextDocument, FileWithAppliedFix>();
 
 /** Whether saving the document would save more than a fix. */
 export const hasUserEdits = (document: TextDocument): boolean =>
@@ -45,7 +45,7 @@ export async function applyAndTrackFixEdit(
     documents.filter((one) => !hasUserEdits(one)).map((one) => [one, one.getText()]),
   );
   await applyEdit();
-  const projectFileKeys = new Set(projectFiles.map(fileKey));
+  const projectFileKeys = new Set(projectFiles.map(fileUriKey));
   for (const document of documents) {
     const oldText = textsBefore.get(document);
     const previousEntry = fixedFiles.get(document);

@@ -9,16 +9,16 @@ import type { Notice } from './notice';
 
 /** Everything commands need on one engine. */
 export interface CommandContext extends Application {
-  forEngineHosting(id: unknown): CommandContext;
+  contextForEngineOf(id: unknown): CommandContext;
   openDashboard(topologyId: string, view?: RequestedDashboardView, preserveFocus?: boolean): void;
   isDashboardVisible(topologyId: string): boolean;
   /** Adds to the one notification that a command shows when it ends. */
-  notify(message: Text, options?: Omit<Notice, 'what'>): void;
+  notify(message: Text, options?: Omit<Notice, 'message'>): void;
   followLogs(nodeId: string): void;
   /** Opens a report, which is never updated, under a title. */
   showReport(title: string, report: ReportDocument): Promise<void>;
   /** Selects the row of a topology or node in the tree. */
-  reveal(id: string): Promise<void>;
+  revealInTree(id: string): Promise<void>;
   /** Environment variables for terminals opened from now on. */
   readonly terminalEnvironment: EnvironmentVariableCollection;
   /** Storage that VS Code keeps for this workspace. */
@@ -28,7 +28,7 @@ export interface CommandContext extends Application {
   /** The extension's own storage folder; it may not exist yet. */
   readonly storageFolder: string;
   showExtensionLog(): void;
-  readonly nextStarts: ComposeNextStartCache;
+  readonly nextStartCache: ComposeNextStartCache;
 }
 
 /**
@@ -40,7 +40,7 @@ export type CommandHandler = (context: CommandContext, args: readonly unknown[])
 /** The part of the context that is the same on all engines. */
 type EngineIndependentContext = Omit<
   CommandContext,
-  'monitor' | 'activity' | 'diagnostics' | 'forEngineHosting'
+  'monitor' | 'activity' | 'diagnostics' | 'contextForEngineOf'
 >;
 
 /** Creates the context for one engine. Its `forEngineOf` returns the contexts of the other engines. */
@@ -49,13 +49,13 @@ export function createCommandContext(
   shared: EngineIndependentContext,
 ): CommandContext {
   const { monitor, activity, diagnostics } = session;
-  const sessions: EngineSessions = shared.sessions;
+  const sessions: EngineSessions = shared.engineSessions;
   const context: CommandContext = {
     ...shared,
     monitor,
     activity,
     diagnostics,
-    forEngineHosting(id) {
+    contextForEngineOf(id) {
       const targetSession = sessions.sessionOf(id);
       return targetSession === undefined || targetSession === session
         ? context

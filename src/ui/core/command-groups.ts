@@ -88,7 +88,7 @@ export const COMMAND_GROUPS = {
 
 /** The capabilities in the context key `can`, and those that only groups need. */
 const groupCapabilities = ({
-  sessions,
+  engineSessions: sessions,
   migrations,
   terminalEnvironment,
 }: CommandContext): ReadonlySet<string> =>
@@ -97,7 +97,7 @@ const groupCapabilities = ({
     process.platform,
     ...currentEditorCapabilities(sessions, migrations),
     ...([...terminalEnvironment].length > 0 ? ['inTerminals'] : []),
-    ...(settings.discovery().ignore.length > 0 ? ['ignoring'] : []),
+    ...(settings.discovery().ignorePatterns.length > 0 ? ['ignoring'] : []),
   ]);
 
 interface ContributedCommand {

@@ -2,11 +2,11 @@
 import { TabInputText, TabInputTextDiff, type TextDocument, Uri, window, workspace } from 'vscode';
 
 /** Equal for all spellings of a path, such as those of a drive letter. */
-export const fileKey = (file: string): string => Uri.file(file).toString();
+export const fileUriKey = (file: string): string => Uri.file(file).toString();
 
 /** Includes documents that are loaded, but in no tab. */
 export function findOpenDocument(file: string): TextDocument | undefined {
-  const key = fileKey(file);
+  const key = fileUriKey(file);
   return workspace.textDocuments.find(({ uri }) => uri.toString() === key);
 }
 
@@ -17,10 +17,10 @@ export const joinDocumentNames = (documents: readonly TextDocument[]): string =>
   documents.map(({ uri }) => workspace.asRelativePath(uri)).join(', ');
 
 /**
- * The {@link fileKey} of each file that is in a tab. VS Code keeps a document loaded for minutes after its tab was
+ * The {@link fileUriKey} of each file that is in a tab. VS Code keeps a document loaded for minutes after its tab was
  * closed.
  */
-export function fileKeysInTabs(): ReadonlySet<string> {
+export function fileUriKeysInTabs(): ReadonlySet<string> {
   const uris = window.tabGroups.all
     .flatMap(({ tabs }) => tabs)
     .flatMap(({ input }) => {

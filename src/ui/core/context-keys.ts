@@ -47,18 +47,20 @@ export function syncContextKeys(
   const update = () => {
     clearTimeout(timer);
     timer = undefined;
-    setKey('redisTopologyLab.engine', engineState(sessions.main.monitor.store.engine));
+    setKey('redisTopologyLab.engine', engineState(sessions.main.monitor.store.engineStatus));
     setKey(
       'redisTopologyLab.empty',
       !addressMonitorOf(sessions)?.surveys.length &&
         sessions.all.every(
           ({ monitor: { store } }) =>
-            store.engine.kind === 'ready' && store.listed && store.topologies.length === 0,
+            store.engineStatus.kind === 'ready' && store.hasBeenListed && store.topologies.length === 0,
         ),
     );
     setKey(
       'redisTopologyLab.listed',
-      sessions.all.every(({ monitor: { store } }) => store.listed || store.engine.kind === 'unavailable'),
+      sessions.all.every(
+        ({ monitor: { store } }) => store.hasBeenListed || store.engineStatus.kind === 'unavailable',
+      ),
     );
     setKey('redisTopologyLab.can', [...currentEditorCapabilities(sessions, migrations)].sort().join(' '));
   };
@@ -82,16 +84,16 @@ export function currentEditorCapabilities(
   migrations: Application['migrations'],
 ): ReadonlySet<string> {
   const migrationStates = migrations.runningTopologyIds.map((id) => migrations.progressOf(id)?.state);
-  const stores = sessions.allWithWatchedAddresses
+  const stores = sessions.engineAndAddressSessions
     .map(({ monitor }) => monitor.store)
-    .filter(({ engine }) => engine.kind === 'ready');
+    .filter(({ engineStatus: engine }) => engine.kind === 'ready');
   const topologies = stores.flatMap((store) => store.topologies);
   return new Set([
     ...topologies.flatMap(editorCapabilities),
     ...topologies.flatMap((topology) =>
       topology.nodes.flatMap((node) => nodeCapabilities(displayRoleOf(node), node, topology)),
     ),
-    ...topologies.flatMap(({ joining = [] }) =>
+    ...topologies.flatMap(({ joiningNodes: joining = [] }) =>
       joining.some(({ state }) => state === 'abandoned') ? ['abandoned', 'leavable'] : [],
     ),
     ...(topologies.every(hidesFindings) ? [] : ['diagnosable']),
@@ -111,7 +113,7 @@ export function currentEditorCapabilities(
 
 /** Whether sample keys have outlived their traffic, as after a restore. Stopping the traffic removes them otherwise. */
 function hasLeftoverSampleKeys({ nodes }: TopologySnapshot): boolean {
-  const servers = nodes.flatMap(({ answer }) => (answer.kind === 'data' ? answer.server : []));
+  const servers = nodes.flatMap(({ pollResult }) => (pollResult.kind === 'data' ? pollResult.server : []));
   return (
     servers.some(({ hasSampleData }) => hasSampleData) && !servers.some(({ sampleTraffic }) => sampleTraffic)
   );
@@ -165,5 +167,5 @@ function engineState(status: EngineStatus): EngineState {
 }
 
 /** The engine's display name; empty before the engine is first needed. */
-export const engineDisplayName = ({ store: { engine } }: EngineMonitor): string =>
+export const engineDisplayName = ({ store: { engineStatus: engine } }: EngineMonitor): string =>
   engine.kind === 'idle' ? '' : engine.name;

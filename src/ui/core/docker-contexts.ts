@@ -52,7 +52,7 @@ export function followDockerContext(sessions: EngineSessions): Disposable {
  * are irrelevant.
  */
 async function reconnectIfEndpointChanged({ requestedEngine, monitor }: EngineSession): Promise<void> {
-  if (monitor.store.engine.kind === 'idle') return;
+  if (monitor.store.engineStatus.kind === 'idle') return;
   try {
     const configuredEndpoint = await engineEndpoint(requestedEngine);
     if (monitor.endpoint && isSameEngineEndpoint(monitor.endpoint, configuredEndpoint)) return;

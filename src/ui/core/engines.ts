@@ -61,7 +61,7 @@ async function swarmChoice(
   const logFailure = debugOnError(monitor.log, 'cannot tell whether the engine manages a Swarm');
   const machineCount = (await readSwarmSize(monitor.connect()).catch(logFailure)) ?? 0;
   const { endpoint } = monitor;
-  if (machineCount < 2 || !endpoint || endpoint.members) return [];
+  if (machineCount < 2 || !endpoint || endpoint.swarmCandidates) return [];
   const contexts = await listDockerContexts(process.env, homedir());
   const isContext = contexts.some(({ name }) => name === endpoint.name);
   const value = `${SWARM_PREFIX}${isContext ? endpoint.name : endpoint.host}`;
@@ -116,7 +116,7 @@ async function askForEngineAddress(title: string, value: string): Promise<string
 }
 
 /** Shows another engine in addition to those already shown; its row reports whether it can be reached. */
-export const showAnotherEngineCommand: CommandHandler = async ({ sessions }) => {
+export const showAnotherEngineCommand: CommandHandler = async ({ engineSessions: sessions }) => {
   const additionalEngines = settings.additionalEngines();
   const shownEngines = new Set([...additionalEngines, sessions.main.name]);
   const choices = await engineChoices(() => '');
@@ -130,13 +130,13 @@ export const showAnotherEngineCommand: CommandHandler = async ({ sessions }) => 
 };
 
 /** Stops showing an engine; nothing changes on the engine itself. */
-export const hideEngineCommand: CommandHandler = async ({ sessions }, args) => {
+export const hideEngineCommand: CommandHandler = async ({ engineSessions: sessions }, args) => {
   const choice =
     sessions.all.find(({ id }) => id === args[0])?.requestedEngine ?? (await pickEngineToHide(sessions));
   await settings.setAdditionalEngines(settings.additionalEngines().filter((one) => one !== choice));
 };
 
-async function pickEngineToHide(sessions: CommandContext['sessions']): Promise<string> {
+async function pickEngineToHide(sessions: CommandContext['engineSessions']): Promise<string> {
   const selectedSession = sessions.sessionOf(getSelectedRowId());
   const items = sortSelectedFirst(sessions.all, (session) => session === selectedSession).flatMap(
     ({ requestedEngine, name }) =>
@@ -161,7 +161,7 @@ async function pickEngineToHide(sessions: CommandContext['sessions']): Promise<s
  */
 export const startBuiltInEngineCommand: CommandHandler = async ({ monitor, log }) => {
   await withViewProgress(log, async (operation) => {
-    operation.step(text('Starting the built-in engine'));
+    operation.reportStep(text('Starting the built-in engine'));
     await startBuiltInEngine(BUILT_IN_ENGINE_COMMAND_LINE, builtInEngineFolder(process.env, homedir()));
   });
   // If the settings name no other engine, it is found automatically. Otherwise changing the setting connects to it.
@@ -174,14 +174,14 @@ export const removeBuiltInEngineCommand: CommandHandler = async ({ monitor, log 
   const remarks = [
     text('All topologies on this engine will be removed with their data, as will its backups and images.'),
   ];
-  await confirmInDialog({ title: text('Remove the built-in engine?'), remarks, lines: [] }, t('Remove'));
+  await confirmInDialog({ title: text('Remove the built-in engine?'), remarks, stepLines: [] }, t('Remove'));
   // First, because a window whose settings name it would start it again.
   if (settings.dockerContext() === BUILT_IN_ENGINE_SETTING) await settings.setDockerContext('');
   await settings.setAdditionalEngines(
     settings.additionalEngines().filter((one) => one !== BUILT_IN_ENGINE_SETTING),
   );
   await withViewProgress(log, async (operation) => {
-    operation.step(text('Removing the built-in engine'));
+    operation.reportStep(text('Removing the built-in engine'));
     await removeBuiltInEngine(BUILT_IN_ENGINE_COMMAND_LINE, builtInEngineFolder(process.env, homedir()));
   });
   await monitor.reconnect();

@@ -8,19 +8,19 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
 import { Emitter } from '../../core/model/util/emitter';
 import type { EngineSession, EngineSessions } from '../../core/sessions/engine-sessions';
-import { fileKey } from './compose-documents';
+import { fileUriKey } from './compose-documents';
 
 /** What the next start of a Compose project would do, with the findings that it was worked out from. */
 export interface CheckedNextStart {
-  readonly next: NextStartPrediction;
+  readonly prediction: NextStartPrediction;
   readonly findings: readonly Finding[];
 }
 
 /** The files that the problems and the patch of a next start depend on. */
 export const nextStartInputFiles = ({ files, problems, patch }: NextStartPrediction): string[] => [
   ...files,
-  ...problems.flatMap(({ places }) => places.map(({ file }) => file)),
-  ...[...(patch?.files ?? []), ...(patch?.review?.otherInputs ?? [])].map(({ path }) => path),
+  ...problems.flatMap(({ filePositions: places }) => places.map(({ file }) => file)),
+  ...[...(patch?.patchedFiles ?? []), ...(patch?.review?.otherInputFiles ?? [])].map(({ path }) => path),
 ];
 
 /** A topology has to stay as it is for this long, so that its files are not read at each step of a failover. ms */
@@ -69,12 +69,12 @@ export class ComposeNextStartCache implements Disposable {
     );
   }
 
-  get all(): ReadonlyMap<string, CheckedNextStart> {
+  get byTopologyId(): ReadonlyMap<string, CheckedNextStart> {
     return this.#byTopology;
   }
 
-  of(topologyId: string): NextStartPrediction | undefined {
-    return this.#byTopology.get(topologyId)?.next;
+  predictionOf(topologyId: string): NextStartPrediction | undefined {
+    return this.#byTopology.get(topologyId)?.prediction;
   }
 
   set(
@@ -82,7 +82,7 @@ export class ComposeNextStartCache implements Disposable {
     nextStart: NextStartPrediction | undefined,
     findings: readonly Finding[] = [],
   ): void {
-    if (nextStart) this.#byTopology.set(topologyId, { next: nextStart, findings });
+    if (nextStart) this.#byTopology.set(topologyId, { prediction: nextStart, findings });
     if (nextStart || this.#byTopology.delete(topologyId)) this.#changeEmitter.emit(topologyId);
   }
 
@@ -134,12 +134,12 @@ export class ComposeNextStartCache implements Disposable {
   }
 
   #onFileChanged({ uri }: TextDocument): void {
-    for (const [id, { next }] of this.#byTopology)
-      if (nextStartInputFiles(next).some((file) => fileKey(file) === uri.toString()))
+    for (const [id, { prediction: next }] of this.#byTopology)
+      if (nextStartInputFiles(next).some((file) => fileUriKey(file) === uri.toString()))
         this.#logFailureOf(this.refresh(id));
   }
 
-  #logFailureOf(work: Promise<unknown>): void {
-    work.catch(warnOnError(this.log, 'next start'));
+  #logFailureOf(promise: Promise<unknown>): void {
+    promise.catch(warnOnError(this.log, 'next start'));
   }
 }

@@ -7,7 +7,7 @@ export interface NotificationButton {
 }
 
 export interface Notice {
-  readonly what: Text;
+  readonly message: Text;
   readonly severity?: 'warning' | 'error';
   readonly buttons?: readonly NotificationButton[];
 }

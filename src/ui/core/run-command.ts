@@ -11,7 +11,7 @@ import { askForRegistryPrefix } from './registry-prefix';
 /** A failure as it was shown to the user, with a button for each remedy. */
 interface ShownFailure {
   readonly message: string;
-  readonly remedies: readonly NotificationButton[];
+  readonly remedyButtons: readonly NotificationButton[];
 }
 
 /**
@@ -30,11 +30,11 @@ export async function runCommandReportingErrors(
   log.info(`${id} ${args.filter((arg) => typeof arg === 'string').join(' ')}`);
   const noticeCollector = collectNotices(context);
   const showFailure = (message: string, remedies: readonly NotificationButton[]): ShownFailure => {
-    noticeCollector.flush({ what: text('{0}', message), severity: 'error', buttons: remedies });
-    return { message, remedies };
+    noticeCollector.flush({ message: text('{0}', message), severity: 'error', buttons: remedies });
+    return { message, remedyButtons: remedies };
   };
   try {
-    await command(noticeCollector.context.forEngineHosting(args[0]), args);
+    await command(noticeCollector.context.contextForEngineOf(args[0]), args);
   } catch (error) {
     if (error instanceof Failure) {
       log.error(`${id}: ${error.message}`);
@@ -44,7 +44,11 @@ export async function runCommandReportingErrors(
         const continuation = error instanceof ResumableFailure ? error.continuations[action] : undefined;
         return continuation && runnerFor(continuation);
       };
-      const attempt = { on: error.about ?? args[0], retry: runnerFor(command), continueWith };
+      const attempt = {
+        topologyOrNodeId: error.remedyTargetId ?? args[0],
+        retry: runnerFor(command),
+        continuationFor: continueWith,
+      };
       return showFailure(failureSentence(error), remedyButtons(context, error.remedies, attempt));
     }
     if (!(error instanceof Cancelled)) {
@@ -60,20 +64,20 @@ export async function runCommandReportingErrors(
 
 interface FailedAttempt {
   /** The id of the topology or node that the remedies apply to, if known. */
-  readonly on?: unknown;
+  readonly topologyOrNodeId?: unknown;
   /** Runs the failed command again. Without it, there is no Try Again. */
   readonly retry?: NotificationButton['run'];
   /**
    * Replaces a remedy's usual action if the command can continue from the user's answers. Other ports or another image
    * can only be chosen in this way.
    */
-  readonly continueWith?: (action: FailureRemedy) => NotificationButton['run'] | undefined;
+  readonly continuationFor?: (action: FailureRemedy) => NotificationButton['run'] | undefined;
 }
 
 export function remedyButtons(
   context: CommandContext,
   actions: readonly FailureRemedy[],
-  { on, retry, continueWith }: FailedAttempt,
+  { topologyOrNodeId: on, retry, continuationFor: continueWith }: FailedAttempt,
 ): NotificationButton[] {
   const defaultButtons: Record<
     FailureRemedy,
@@ -116,7 +120,7 @@ export class ResumableFailure extends Failure {
     cause: Failure,
     readonly continuations: Readonly<Partial<Record<FailureRemedy, CommandHandler>>>,
   ) {
-    const { why, next, remedies, about } = cause;
-    super(cause.what, { why, next, remedies, about, cause });
+    const { why, next, remedies, remedyTargetId: about } = cause;
+    super(cause.what, { why, next, remedies, remedyTargetId: about, cause });
   }
 }

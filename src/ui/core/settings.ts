@@ -83,17 +83,19 @@ export const settings = {
   /** Whether to show topologies that were not created by this extension, and which containers to ignore. */
   discovery: (): DiscoverySettings => ({
     enabled: readSetting('discovery.enabled', true),
-    ignore: readSetting<string[]>('discovery.ignore', []),
-    together: toStringLists(readSetting('discovery.together', [])),
+    ignorePatterns: readSetting<string[]>('discovery.ignore', []),
+    containerGroups: toStringLists(readSetting('discovery.together', [])),
   }),
 
   /** Adds containers to those that discovery ignores, by name. */
   async ignoreContainers(names: readonly string[]): Promise<void> {
-    await writeEffectiveSetting('discovery.ignore', [...new Set([...settings.discovery().ignore, ...names])]);
+    await writeEffectiveSetting('discovery.ignore', [
+      ...new Set([...settings.discovery().ignorePatterns, ...names]),
+    ]);
   },
 
   async unignoreContainers(names: readonly string[]): Promise<void> {
-    const remaining = settings.discovery().ignore.filter((name) => !names.includes(name));
+    const remaining = settings.discovery().ignorePatterns.filter((name) => !names.includes(name));
     await writeEffectiveSetting('discovery.ignore', remaining);
   },
 

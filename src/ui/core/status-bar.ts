@@ -35,7 +35,7 @@ const OPEN_DASHBOARD_COMMAND: CommandId = 'redisTopologyLab.openDashboard';
 
 interface TopologyStatus {
   readonly level: HealthLevel;
-  readonly words: string;
+  readonly label: string;
   readonly tooltip: string;
   /** Replaces the icon of the level. */
   readonly icon?: string;
@@ -52,8 +52,8 @@ export function showStatusBar(sessions: EngineSessions, locks: TopologyLocks): D
   let isVisible = false;
   const update = (): void => {
     // The state of topologies on an engine that is not responding is unknown.
-    const statuses = sessions.allWithWatchedAddresses
-      .filter(({ monitor }) => monitor.store.engine.kind === 'ready')
+    const statuses = sessions.engineAndAddressSessions
+      .filter(({ monitor }) => monitor.store.engineStatus.kind === 'ready')
       .flatMap((session) =>
         sessions.topologiesOf(session).map((one) => statusOf(toDisplaySnapshot(one), session, locks)),
       );
@@ -94,17 +94,17 @@ function statusOf(
   const tooltip = withTopologyName(topology, localize(sentence));
   // An outage that a drill causes is intended, and must not look like a real one.
   if (runningDrills.get(topology.id))
-    return { level: 'pending', words: t('Failure drill on {0}', topology.name), tooltip };
+    return { level: 'pending', label: t('Failure drill on {0}', topology.name), tooltip };
   const runningOperation = locks.currentOperation(topology);
   if (runningOperation && !isWarningOrError(level))
     return {
       level: 'pending',
-      words: labelOrShortFallback(localize(runningOperation), topology, 'pending'),
+      label: labelOrShortFallback(localize(runningOperation), topology, 'pending'),
       tooltip,
     };
   return {
     level,
-    words: labelOrShortFallback(describeWorstProblem(topology, state), topology, level),
+    label: labelOrShortFallback(describeWorstProblem(topology, state), topology, level),
     tooltip,
     ...(!state.operationTitle && exerciseIcon(level, topology)),
   };
@@ -113,7 +113,12 @@ function statusOf(
 /** Describes the worst problem of a topology; undefined if it has none. An outage is worded as in the dashboard. */
 function describeWorstProblem(
   topology: TopologySnapshot,
-  { health: { level, sentence }, findings, operationTitle, isExplainedByOperations }: TopologyDisplayState,
+  {
+    health: { level, sentence },
+    findings,
+    operationTitle,
+    areSymptomsExpected: isExplainedByOperations,
+  }: TopologyDisplayState,
 ): string | undefined {
   if (level === 'ok') return undefined;
   if (operationTitle || isExplainedByOperations) return withTopologyName(topology, localize(sentence));
@@ -143,9 +148,9 @@ const truncateName = (name: string): string => (name.length > 24 ? `${name.slice
 /** Takes the statuses of topologies that have the same level. */
 function summarizeStatuses([first, ...rest]: readonly TopologyStatus[]): string {
   if (!first) return '';
-  if (rest.length === 0) return first.words;
+  if (rest.length === 0) return first.label;
   const isOkOrStopped = first.level === 'ok' || first.level === 'off';
   return isOkOrStopped
     ? t('{0}: {1}', t('{0} topologies', rest.length + 1), healthLevelLabel(first.level))
-    : t('{0} (and {1} more)', first.words, rest.length);
+    : t('{0} (and {1} more)', first.label, rest.length);
 }

@@ -19,7 +19,7 @@ const MAX_DRILL_AGE_MS = 30 * MAX_ACTIVITY_ENTRY_AGE_MS;
 
 const KEY_PREFIX = 'timeline:';
 
-type StoredActivityLogs = Pick<ActivityLogs, 'latest' | 'merge' | 'onChange'>;
+type StoredActivityLogs = Pick<ActivityLogs, 'latestEntries' | 'merge' | 'onChange'>;
 
 /**
  * Keeps the activity of discovered topologies across reloads, in the workspace's storage. That of other topologies is
@@ -60,7 +60,7 @@ export class ActivityStorage {
       this.#restoredIds.add(id);
       this.activityLogs.merge(id, this.#read(id).map(toSharedActivityEntry));
     }
-    if (!this.#hasDeletedExpired && this.store.listed && this.store.engine.kind === 'ready')
+    if (!this.#hasDeletedExpired && this.store.hasBeenListed && this.store.engineStatus.kind === 'ready')
       this.#deleteExpired();
   }
 
@@ -99,7 +99,7 @@ export class ActivityStorage {
     const changedIds = [...this.#changedIds];
     this.#changedIds.clear();
     await Promise.all(
-      changedIds.map((id) => this.#write(id, this.activityLogs.latest(id, MAX_ACTIVITY_ENTRIES))),
+      changedIds.map((id) => this.#write(id, this.activityLogs.latestEntries(id, MAX_ACTIVITY_ENTRIES))),
     );
   }
 

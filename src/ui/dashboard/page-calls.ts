@@ -32,7 +32,9 @@ export const runPageCall = (
   dispatchCall(context, topologyId, call).catch(
     catchFailure((failure) => {
       // Without Try Again: the page itself has that button.
-      const remedies = remedyButtons(context, failure.remedies, { on: failure.about ?? topologyId });
+      const remedies = remedyButtons(context, failure.remedies, {
+        topologyOrNodeId: failure.remedyTargetId ?? topologyId,
+      });
       throw new PageFailure(failureSentence(failure), remedies);
     }),
   );
@@ -42,7 +44,7 @@ async function dispatchCall(
   topologyId: string,
   call: TopologyPageCall,
 ): Promise<unknown> {
-  const { monitor, activity } = context.sessions.watchedAddressSessionOf(topologyId) ?? context;
+  const { monitor, activity } = context.engineSessions.watchedAddressSessionOf(topologyId) ?? context;
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
   if (call.name === 'step') return runExerciseStepCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
@@ -73,7 +75,7 @@ async function dispatchCall(
   // These take long, so they are not awaited: the notification and the page's migration view show their progress.
   if (call.name === 'migration' && (call.action === 'finish' || call.action === 'undo')) return undefined;
   const failure = await completion;
-  if (failure) throw new PageFailure(failure.message, failure.remedies);
+  if (failure) throw new PageFailure(failure.message, failure.remedyButtons);
   return undefined;
 }
 
@@ -83,7 +85,7 @@ function compareBackupCommandOf(
   topologyId: string,
   entryId: string | undefined,
 ): ReturnType<typeof commandForPageCall> {
-  const entry = activity.latest(topologyId, MAX_ACTIVITY_ENTRIES).find(({ id }) => id === entryId);
+  const entry = activity.latestEntries(topologyId, MAX_ACTIVITY_ENTRIES).find(({ id }) => id === entryId);
   const backup = entry && findBackupOfLostData(entry, monitor.store.backups);
   if (!backup) throw new Failure(text('This backup no longer exists.'));
   return { id: 'redisTopologyLab.compareBackup', args: [backup.id] };

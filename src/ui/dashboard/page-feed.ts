@@ -32,29 +32,29 @@ interface DashboardPageState {
   readonly topology: TopologySnapshot | undefined;
   /** Whether the engine's containers have been listed, so that a missing topology really does not exist. */
   readonly areContainersListed: boolean;
-  readonly engine: EngineStatus;
+  readonly engineStatus: EngineStatus;
   readonly now: number;
   /** The array stays the same object until the programs change. */
-  readonly programs?: readonly ConnectedProgram[] | undefined;
+  readonly connectedPrograms?: readonly ConnectedProgram[] | undefined;
   readonly outages?: readonly OutagePeriod[];
-  readonly notChecked?: Text | undefined;
-  readonly conditions?: readonly FailoverCondition[];
-  readonly access?: ClientAccess | undefined;
+  readonly uncheckedNote?: Text | undefined;
+  readonly failoverConditions?: readonly FailoverCondition[];
+  readonly clientAccess?: ClientAccess | undefined;
   readonly nextStart?: NextStartSummary | undefined;
-  readonly drill?: RunningDrill | undefined;
-  readonly step?: ExerciseStepStatus | undefined;
+  readonly runningDrill?: RunningDrill | undefined;
+  readonly exerciseStepStatus?: ExerciseStepStatus | undefined;
 }
 
 /** The sources of the data that is recorded over time. */
 export interface PageDataSources {
   readonly history: Pick<ReplicationHistory, 'read' | 'outages'>;
-  readonly activity: Pick<ActivityLogs, 'revision' | 'latest' | 'changesSince' | 'onChange'>;
+  readonly activity: Pick<ActivityLogs, 'revision' | 'latestEntries' | 'changesSince' | 'onChange'>;
   readonly migrations: Pick<MigrationRegistry, 'progressOf' | 'lastResultOf' | 'onChange'>;
-  readonly findings: Pick<
+  readonly diagnoser: Pick<
     Diagnoser,
     'findingsOf' | 'describeUnchecked' | 'failoverConditionsOf' | 'topologyWithEvidence' | 'onChange'
   >;
-  readonly nextStarts?: Pick<ComposeNextStartCache, 'of' | 'onChange'>;
+  readonly nextStartCache?: Pick<ComposeNextStartCache, 'predictionOf' | 'onChange'>;
 }
 
 /** How many entries a page initially receives, not counting older ones that hold a drill report. */
@@ -62,14 +62,14 @@ const INITIAL_ENTRY_COUNT = 200;
 
 /** The messages that each replace one part of a page. */
 const partMessagesOf = (state: Partial<DashboardPageState>): MessageToPage[] => [
-  { kind: 'programs', programs: state.programs ?? [] },
+  { kind: 'programs', programs: state.connectedPrograms ?? [] },
   { kind: 'outages', outages: state.outages ?? [] },
-  { kind: 'notChecked', what: state.notChecked },
-  { kind: 'conditions', conditions: state.conditions ?? [] },
-  { kind: 'access', access: state.access },
+  { kind: 'notChecked', what: state.uncheckedNote },
+  { kind: 'conditions', conditions: state.failoverConditions ?? [] },
+  { kind: 'access', access: state.clientAccess },
   { kind: 'nextStart', next: state.nextStart },
-  { kind: 'drill', drill: state.drill },
-  { kind: 'step', status: state.step },
+  { kind: 'drill', drill: state.runningDrill },
+  { kind: 'step', status: state.exerciseStepStatus },
 ];
 
 /** A hydrated page has none of these parts. */
@@ -103,7 +103,7 @@ export class DashboardMessageFeed {
 
   /** The messages that bring the page up to date; none if it already is. */
   nextMessages(state: DashboardPageState): MessageToPage[] {
-    const { topology, areContainersListed, engine, now } = state;
+    const { topology, areContainersListed, engineStatus: engine, now } = state;
     const messages: MessageToPage[] = [];
     if (topology) {
       const snapshot = toPageSnapshot(topology);
@@ -127,7 +127,8 @@ export class DashboardMessageFeed {
     // Why the page's data may be stale.
     const engineProblem = engine.kind === 'unavailable' ? describeWithCause(engine.failure) : undefined;
     const problemText = engineProblem ? render(engineProblem) : '';
-    if (problemText !== this.#sentEngineProblem) messages.push({ kind: 'engine', trouble: engineProblem });
+    if (problemText !== this.#sentEngineProblem)
+      messages.push({ kind: 'engine', engineError: engineProblem });
     this.#sentEngineProblem = problemText;
     return messages;
   }
@@ -138,14 +139,14 @@ export class DashboardMessageFeed {
     if (activity.revision(id) !== this.#activityRevision) {
       const change = activity.changesSince(id, this.#activityRevision);
       this.#activityRevision = activity.revision(id);
-      if (change.changed.length + change.removed.length > 0) yield { kind: 'activity', ...change };
+      if (change.changedEntries.length + change.removedIds.length > 0) yield { kind: 'activity', ...change };
     }
     const progress = migrations.progressOf(id);
     const lastResult = migrations.lastResultOf(id);
-    if (progress !== this.#sentMigration.progress || lastResult !== this.#sentMigration.ended)
-      yield { kind: 'migration', progress, ended: lastResult };
-    this.#sentMigration = { progress, ended: lastResult };
-    const findings = this.dataSources.findings.findingsOf(id);
+    if (progress !== this.#sentMigration.progress || lastResult !== this.#sentMigration.lastOutcome)
+      yield { kind: 'migration', progress, lastOutcome: lastResult };
+    this.#sentMigration = { progress, lastOutcome: lastResult };
+    const findings = this.dataSources.diagnoser.findingsOf(id);
     if (findings !== this.#sentFindings && findings.length + this.#sentFindings.length > 0)
       yield { kind: 'findings', findings };
     this.#sentFindings = findings;
@@ -154,12 +155,12 @@ export class DashboardMessageFeed {
   #hydrationMessage(
     snapshot: PageSnapshot,
     tls: boolean,
-    { engine, now }: DashboardPageState,
+    { engineStatus: engine, now }: DashboardPageState,
   ): MessageToPage | undefined {
     // A discovered topology changes its shape when sentinels start to monitor it; the page is then rebuilt.
     if (this.#sentSnapshot?.shape === snapshot.shape) return undefined;
     const engineName = engine.kind === 'idle' ? '' : engine.name;
-    const entries = this.dataSources.activity.latest(snapshot.id, MAX_ACTIVITY_ENTRIES);
+    const entries = this.dataSources.activity.latestEntries(snapshot.id, MAX_ACTIVITY_ENTRIES);
     this.#activityRevision = this.dataSources.activity.revision(snapshot.id);
     this.#sentFindings = [];
     return {
@@ -180,14 +181,16 @@ export class DashboardMessageFeed {
  * later, which may be a secret, is not sent by accident. The spec is never sent.
  */
 export function toPageSnapshot(topology: TopologySnapshot): PageSnapshot {
-  const { id, origin, engine, nodes, revision } = topology;
-  return { id, origin, engine, nodes, revision, ...topologyFieldsOf(topology) };
+  const { id, origin, engineId: engine, nodes, revision } = topology;
+  return { id, origin, engineId: engine, nodes, revision, ...topologyFieldsOf(topology) };
 }
 
 /** The fields that can change besides the nodes. Every update has all of them. */
-function topologyFieldsOf(snapshot: PageSnapshot): Omit<PageUpdate, 'revision' | 'nodes' | 'order'> {
-  const { name, shape, state, joining, exercise, runningOperations, partition } = snapshot;
-  return { name, shape, state, joining, exercise, runningOperations, partition };
+function topologyFieldsOf(
+  snapshot: PageSnapshot,
+): Omit<PageUpdate, 'revision' | 'changedNodes' | 'allNodeIds'> {
+  const { name, shape, state, joiningNodes: joining, exercise, runningOperations, partition } = snapshot;
+  return { name, shape, state, joiningNodes: joining, exercise, runningOperations, partition };
 }
 
 /**
@@ -204,15 +207,15 @@ export function diffPageSnapshots(before: PageSnapshot, after: PageSnapshot): Pa
   const topologyFields = topologyFieldsOf(after);
   if (nodes.length === 0 && sameOrder && deepEqual(topologyFieldsOf(before), topologyFields))
     return undefined;
-  return { revision: after.revision, nodes, order, ...topologyFields };
+  return { revision: after.revision, changedNodes: nodes, allNodeIds: order, ...topologyFields };
 }
 
 /** Polling reuses the object of a view that did not change, so comparing identities is enough. */
 function toUpdatedNode(node: NodeSnapshot, before: NodeSnapshot | undefined): UpdatedNode {
-  const { answer } = node;
-  if (answer.kind !== 'data' || !answer.cluster || before?.answer.kind !== 'data') return node;
-  return before.answer.cluster === answer.cluster
-    ? { ...node, answer: { ...answer, cluster: 'same' } }
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data' || !pollResult.cluster || before?.pollResult.kind !== 'data') return node;
+  return before.pollResult.cluster === pollResult.cluster
+    ? { ...node, pollResult: { ...pollResult, cluster: 'same' } }
     : node;
 }
 

@@ -45,7 +45,7 @@ export interface DashboardPanelOptions {
   readonly log: Log;
   /** @throws PageFailure, Cancelled */
   readonly runPageCall: (topologyId: string, call: TopologyPageCall) => Promise<unknown>;
-  readonly records: PageDataSources;
+  readonly dataSources: PageDataSources;
 }
 
 /** A failure as a page shows it: one message, and the same remedies as in a notification. */
@@ -90,11 +90,11 @@ export class DashboardPanel implements vscode.Disposable {
     this.#topologyId = topologyId;
     this.#options = options;
     // In English, there is no bundle of translations.
-    this.#feed = new DashboardMessageFeed(() => l10n.bundle ?? {}, options.records);
+    this.#feed = new DashboardMessageFeed(() => l10n.bundle ?? {}, options.dataSources);
     this.#connectedPrograms = new ConnectedProgramList(
       options.monitor,
       () => this.#scheduleUpdate(),
-      () => options.records.activity.latest(topologyId, MAX_ACTIVITY_ENTRIES),
+      () => options.dataSources.activity.latestEntries(topologyId, MAX_ACTIVITY_ENTRIES),
     );
     this.#clientAccess = new ClientAccessWatch(options.monitor, () => this.#scheduleUpdate());
     this.#drill = new DashboardDrillSelector(options.monitor.store, topologyId);
@@ -102,7 +102,7 @@ export class DashboardPanel implements vscode.Disposable {
     const unsubscribe = options.monitor.store.subscribe((change) => {
       if (change.kind !== 'topology' || change.id === topologyId) this.#scheduleUpdate();
     });
-    const { activity, migrations, findings, nextStarts } = options.records;
+    const { activity, migrations, diagnoser: findings, nextStartCache: nextStarts } = options.dataSources;
     const unsubscribeSources = [
       activity,
       migrations,
@@ -136,7 +136,7 @@ export class DashboardPanel implements vscode.Disposable {
   }
 
   /** Opens a view in the page, now or as soon as the page has the topology. */
-  show(view: RequestedDashboardView): void {
+  showView(view: RequestedDashboardView): void {
     this.#pendingView = view;
     this.#selectedNodeId = undefined;
     this.#scheduleUpdate();
@@ -191,7 +191,7 @@ export class DashboardPanel implements vscode.Disposable {
       lang: vscode.env.language,
       title: this.#title(),
       initialMessages,
-      asTable: workspaceState.get(SHOW_AS_TABLE_KEY) === true,
+      showsNodeTable: workspaceState.get(SHOW_AS_TABLE_KEY) === true,
       consoleLayout: readConsoleLayout(workspaceState.get(CONSOLE_LAYOUT_KEY)),
     });
   }
@@ -205,21 +205,21 @@ export class DashboardPanel implements vscode.Disposable {
 
   #pendingMessages(): MessageToPage[] {
     const { store, now } = this.#options.monitor;
-    const { history, findings, nextStarts } = this.#options.records;
-    const nextStart = nextStarts?.of(this.#topologyId);
+    const { history, diagnoser: findings, nextStartCache: nextStarts } = this.#options.dataSources;
+    const nextStart = nextStarts?.predictionOf(this.#topologyId);
     return this.#feed.nextMessages({
       topology: store.get(this.#topologyId),
-      areContainersListed: store.listed,
-      engine: store.engine,
+      areContainersListed: store.hasBeenListed,
+      engineStatus: store.engineStatus,
       now: now(),
-      programs: this.#connectedPrograms.current,
+      connectedPrograms: this.#connectedPrograms.current,
       outages: history.outages(this.#topologyId),
-      notChecked: findings.describeUnchecked(this.#topologyId),
-      conditions: findings.failoverConditionsOf(this.#topologyId),
-      access: this.#clientAccess.current,
+      uncheckedNote: findings.describeUnchecked(this.#topologyId),
+      failoverConditions: findings.failoverConditionsOf(this.#topologyId),
+      clientAccess: this.#clientAccess.current,
       nextStart: nextStart && summarizeNextStart(nextStart),
-      drill: this.#drill.current(),
-      step: exerciseStepStatuses.of(this.#topologyId),
+      runningDrill: this.#drill.current(),
+      exerciseStepStatus: exerciseStepStatuses.of(this.#topologyId),
     });
   }
 
@@ -241,7 +241,7 @@ export class DashboardPanel implements vscode.Disposable {
       this.#isWatchingExerciseSteps = true;
       void this.#runCall({ name: 'step', action: 'watch' });
     }
-    const examinedTopology = this.#options.records.findings.topologyWithEvidence(this.#topologyId);
+    const examinedTopology = this.#options.dataSources.diagnoser.topologyWithEvidence(this.#topologyId);
     if (examinedTopology) this.#clientAccess.update(examinedTopology);
     const postPendingMessages = (): PromiseLike<unknown>[] =>
       this.#pendingMessages().map((message) => this.#post(message));

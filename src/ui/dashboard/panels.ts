@@ -56,7 +56,7 @@ export class DashboardPanels implements vscode.Disposable {
     const openPanel = this.#openPanels.get(topologyId);
     if (openPanel) openPanel.panel.reveal(undefined, preserveFocus);
     else this.#create(topologyId, preserveFocus);
-    if (view) this.#openPanels.get(topologyId)?.dashboard.show(view);
+    if (view) this.#openPanels.get(topologyId)?.dashboard.showView(view);
   }
 
   isVisible(topologyId: string): boolean {
@@ -84,7 +84,7 @@ export class DashboardPanels implements vscode.Disposable {
   }
 
   #create(topologyId: string, preserveFocus: boolean): void {
-    const backend = this.backends.of(topologyId);
+    const backend = this.backends.backendOf(topologyId);
     const title = backend.monitor.store.get(topologyId)?.name ?? t('Topology');
     const showOptions = { viewColumn: vscode.ViewColumn.Active, preserveFocus };
     const panel = vscode.window.createWebviewPanel(VIEW_TYPE, title, showOptions, WEBVIEW_OPTIONS);
@@ -120,7 +120,7 @@ export class DashboardPanels implements vscode.Disposable {
    */
   #reattachPanels(): void {
     for (const [id, { panel, backend, disposables }] of [...this.#openPanels]) {
-      const currentBackend = this.backends.of(id);
+      const currentBackend = this.backends.backendOf(id);
       // If the topology was removed, its dashboard stays with the old engine, where it is most likely to be created again.
       if (currentBackend.monitor === backend.monitor || !currentBackend.monitor.store.get(id)) continue;
       disposables.dispose();
@@ -169,7 +169,7 @@ function watchForReplacementTopology(
   const currentIds = () => store.topologies.map(({ id }) => id);
   let idsBeforeRemoval = store.get(topologyId) ? currentIds() : [];
   return store.subscribe(({ kind }) => {
-    if (kind !== 'list' || !store.listed) return;
+    if (kind !== 'list' || !store.hasBeenListed) return;
     if (store.get(topologyId)) {
       idsBeforeRemoval = currentIds();
       return;
@@ -194,7 +194,7 @@ function closeWhenRemoved(
   let timer: NodeJS.Timeout | undefined;
   const unsubscribe = store.subscribe(() => {
     const topology = store.get(topologyId);
-    if (topology || !store.listed || store.engine.kind !== 'ready') {
+    if (topology || !store.hasBeenListed || store.engineStatus.kind !== 'ready') {
       origin = topology?.origin;
       clearTimeout(timer);
       timer = undefined;
@@ -207,11 +207,11 @@ function closeWhenRemoved(
 }
 
 /** The monitor of the engine that a topology is on, and the sources of the topology's recorded data. */
-type PanelBackend = Pick<DashboardPanelOptions, 'monitor' | 'records'>;
+type PanelBackend = Pick<DashboardPanelOptions, 'monitor' | 'dataSources'>;
 
 interface PanelBackends {
   /** The engine of a known topology; the current engine if the topology is unknown. */
-  of(topologyId: string): PanelBackend;
+  backendOf(topologyId: string): PanelBackend;
   /**
    * Also finds a topology on an engine that has not been queried yet. Never rejects: errors show as the engine's state.
    */
@@ -224,7 +224,7 @@ interface PanelBackends {
 export function createPanelBackends(
   sessions: EngineSessions,
   migrations: PageDataSources['migrations'],
-  nextStarts?: PageDataSources['nextStarts'],
+  nextStarts?: PageDataSources['nextStartCache'],
 ): PanelBackends {
   const backendOfSession = ({
     monitor,
@@ -233,19 +233,19 @@ export function createPanelBackends(
     diagnostics,
   }: MonitoringSession): PanelBackend => ({
     monitor,
-    records: { history, activity, migrations, findings: diagnostics, nextStarts },
+    dataSources: { history, activity, migrations, diagnoser: diagnostics, nextStartCache: nextStarts },
   });
   const backendOf = (id: string) =>
     backendOfSession(sessions.watchedAddressSessionOf(id) ?? sessions.sessionOf(id) ?? sessions.main);
   return {
-    of: backendOf,
+    backendOf,
     async find(id) {
       const warningLogger = (monitor: TopologySource) => (error: unknown) =>
         monitor.log.warn(`restored panel ${id}: ${errorMessage(error)}`);
       const addressSession = sessions.watchedAddressSessionOf(id);
       if (addressSession) {
         const { monitor } = addressSession;
-        await monitor.relist().catch(warningLogger(monitor));
+        await monitor.relistTopologies().catch(warningLogger(monitor));
         // The topologies of a namespace are not known until its pods have answered.
         if (!monitor.store.get(id)) await monitor.queryNodes(id);
         return backendOfSession(addressSession);

@@ -5,8 +5,8 @@ import type { Login } from '../../core/model/secrets';
 import type { NotAskedReason, TopologySnapshot } from '../../core/model/snapshot';
 import type { AddressEntryWithLogins, WatchedAddressEntry } from '../../diagnosis/addresses/address-entry';
 import {
-  AccessInputNeeded,
-  AddressUnreachable,
+  AddressUnreachableFailure,
+  ConnectionInputNeededFailure,
   surveyServersByAddress,
 } from '../../diagnosis/watch/watch-address';
 import type { CommandContext, CommandHandler } from '../core/command-context';
@@ -32,7 +32,7 @@ export const addServersCommand: CommandHandler = async (context) => {
     try {
       return await addServersAt(context, address);
     } catch (error) {
-      if (!(error instanceof AddressUnreachable)) throw error;
+      if (!(error instanceof AddressUnreachableFailure)) throw error;
       options = { value: address, prompt: failureSentence(error) };
     }
   }
@@ -55,10 +55,10 @@ async function addServersAt(context: CommandContext, address: string): Promise<v
       true,
       (operation) => surveyServersByAddress({ monitor: savedAddresses, operation }, access),
     ).catch((error: unknown) => {
-      if (error instanceof AccessInputNeeded) return error;
+      if (error instanceof ConnectionInputNeededFailure) return error;
       throw error;
     });
-    if (result instanceof AccessInputNeeded) {
+    if (result instanceof ConnectionInputNeededFailure) {
       if (result.missingInput === 'login' && possiblePassword !== undefined) {
         access = { ...access, logins: [{ password: possiblePassword }] };
         possiblePassword = undefined;
@@ -88,7 +88,7 @@ export const removeServersCommand: CommandHandler = async (context, [id]) => {
   );
 };
 
-export function savedAddressMonitorOf({ sessions }: CommandContext): SavedAddressMonitor {
+export function savedAddressMonitorOf({ engineSessions: sessions }: CommandContext): SavedAddressMonitor {
   const monitor = sessions.watchedAddressSession?.monitor;
   if (!(monitor instanceof SavedAddressMonitor)) throw new Error('this window has no list of addresses');
   return monitor;
@@ -139,7 +139,7 @@ async function chooseFile(title: string): Promise<string> {
 
 /** Asks for what the named server needs. @throws Cancelled */
 async function askForMissingAccess(
-  { missingInput, what, why, choices }: AccessInputNeeded,
+  { missingInput, what, why, choices }: ConnectionInputNeededFailure,
   access: AddressEntryWithLogins,
   user: string | undefined,
 ): Promise<AddressEntryWithLogins> {
@@ -181,7 +181,7 @@ async function askToLogInToPeers(
 ): Promise<AddressEntryWithLogins | undefined> {
   const nodesNotQueriedFor = (reason: NotAskedReason): string[] =>
     nodes
-      .filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === reason)
+      .filter(({ pollResult }) => pollResult.kind === 'notAsked' && pollResult.reason === reason)
       .map(({ name }) => name);
   const lacksConsent = nodesNotQueriedFor('noConsent').length > 0;
   const names = nodesNotQueriedFor(lacksConsent ? 'noConsent' : 'noLogin');

@@ -12,12 +12,15 @@ import { settings } from '../core/settings';
 export const groupDiscoveredServersCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, text('Select a topology'), 'joinable');
   const topologyContainers = identifyingContainersOf(topology);
-  const { together = [] } = settings.discovery();
+  const { containerGroups: together = [] } = settings.discovery();
   const otherTopologies = context.monitor.store.topologies.filter(
     ({ id, origin }) => origin === 'discovered' && id !== topology.id,
   );
   const mayBelongToTopology = ({ nodes }: TopologySnapshot): boolean =>
-    nodes.some(({ container }) => container && topology.doubt?.containers.includes(container.name));
+    nodes.some(
+      ({ container }) =>
+        container && topology.groupingUncertainty?.candidateContainerNames.includes(container.name),
+    );
   const likelyTopologies = otherTopologies.filter(mayBelongToTopology);
   const itemOf = (candidate: TopologySnapshot) => ({
     label: candidate.name,

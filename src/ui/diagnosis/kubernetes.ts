@@ -1,13 +1,13 @@
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import {
-  KubernetesForbidden,
+  KubernetesForbiddenFailure,
   listKubeContexts,
   listKubeNamespaces,
 } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
 import { passwordSecretNamesOf, tlsSecretNamesOf } from '../../diagnosis/kubernetes/secret-sources';
-import { findPods, noPodServersFailure, type PodQuery } from '../../diagnosis/watch/watch-pods';
+import { noPodServersFailure, type PodQuery, surveyPodServers } from '../../diagnosis/watch/watch-pods';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog } from '../core/dialogs/confirm';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
@@ -20,7 +20,7 @@ export const addFromKubernetesCommand: CommandHandler = async (context) => {
   const savedAddresses = savedAddressMonitorOf(context);
   const surveyPods = (query: PodQuery): Promise<PodSurvey> =>
     withNotificationProgress(context.log, t('Add from Kubernetes'), true, (operation) =>
-      findPods({ monitor: savedAddresses, operation }, query),
+      surveyPodServers({ monitor: savedAddresses, operation }, query),
     );
   const podQuery = await askForNamespace(context);
   let survey = await surveyPods(podQuery);
@@ -53,7 +53,7 @@ async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
   );
   const namespaces = await withViewProgress(log, () => listKubeNamespaces(context)).catch(
     (error: unknown) => {
-      if (error instanceof KubernetesForbidden) return [];
+      if (error instanceof KubernetesForbiddenFailure) return [];
       throw error;
     },
   );
@@ -71,9 +71,9 @@ async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
 }
 
 /** Asks whether the pods' Secrets may be read, but only if a server needs them. @throws Cancelled */
-async function askToReadSecrets({ routes }: PodSurvey): Promise<boolean> {
-  const lockedRoutes = routes.filter(
-    ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'noConsent',
+async function askToReadSecrets({ polledAddresses }: PodSurvey): Promise<boolean> {
+  const lockedRoutes = polledAddresses.filter(
+    ({ pollResult }) => pollResult.kind === 'notAsked' && pollResult.reason === 'noConsent',
   );
   if (lockedRoutes.length === 0) return false;
   const secretNames = lockedRoutes.flatMap(({ candidate: { apiPod, container } }) => [

@@ -45,8 +45,8 @@ import { localize, t, translate } from '../core/localize';
 export async function askToResolveKeyConflict({
   key,
   slot,
-  owner,
-  other,
+  ownerValue: owner,
+  otherValue: other,
 }: RepairKeyConflict): Promise<KeyConflictChoice> {
   const buttons: (MessageItem & { readonly verdict: KeyConflictChoice })[] = [owner, other].map(
     ({ node }, i) => ({
@@ -55,8 +55,8 @@ export async function askToResolveKeyConflict({
     }),
   );
   const detail = [
-    t('{0}, which owns slot {1}: {2}', owner.node, slot, owner.value),
-    t('{0}: {1}', other.node, other.value),
+    t('{0}, which owns slot {1}: {2}', owner.node, slot, owner.summary),
+    t('{0}: {1}', other.node, other.summary),
     '',
     t('The value that you do not keep is deleted. If you cancel, both are kept.'),
   ].join('\n');
@@ -71,7 +71,7 @@ export const verifyTopologyCommand: CommandHandler = async (baseContext, args) =
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log, showReport } = context;
   const mayWriteKeys = topology.origin === 'created' || (await askToWriteTestKeys(topology));
-  const { checks, conditions } = await withNotificationProgress(
+  const { checks, failoverConditions: conditions } = await withNotificationProgress(
     log,
     t('Verifying {0}', topology.name),
     true,
@@ -105,7 +105,7 @@ export async function askToWriteTestKeys({ name, shape }: TopologySnapshot): Pro
 
 const diagnoseNow = (context: CommandContext, id: string): Promise<Diagnosis> =>
   withViewProgress(context.log, async () => {
-    const source = context.sessions.watchedAddressSessionOf(id) ?? context;
+    const source = context.engineSessions.watchedAddressSessionOf(id) ?? context;
     await source.monitor.queryNodes(id);
     return diagnoseTopology(source, id);
   });
@@ -114,7 +114,7 @@ const diagnoseNow = (context: CommandContext, id: string): Promise<Diagnosis> =>
 export const copyDiagnosisCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to copy its diagnostics');
   const pickedTopology = await pickTopologyToRead(baseContext, args, prompt);
-  const context = baseContext.forEngineHosting(pickedTopology.id);
+  const context = baseContext.contextForEngineOf(pickedTopology.id);
   const diagnosis = await diagnoseNow(context, pickedTopology.id);
   await env.clipboard.writeText(buildDiagnosisReport(context, diagnosis, translate));
   window.setStatusBarMessage(t('Copied the diagnostics of {0}', pickedTopology.name), 3000);
@@ -127,7 +127,7 @@ export const copyDiagnosisCommand: CommandHandler = async (baseContext, args) =>
 export const repairFindingCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select what to repair');
   const pickedTopology = await pickTopologyToRead(baseContext, args, prompt);
-  const context = baseContext.forEngineHosting(pickedTopology.id);
+  const context = baseContext.contextForEngineOf(pickedTopology.id);
   const findingId = args[1];
   assertFindingsShown(pickedTopology);
   // The dashboard shows their repairs as commands to copy.
@@ -158,9 +158,10 @@ export const repairFindingCommand: CommandHandler = async (baseContext, args) =>
   const isRequestedByName =
     typeof findingId === 'string' ||
     repairableFindings(findings).length > 1 ||
-    preview.plans[0]?.plan.losses ||
+    preview.plans[0]?.plan.lossesNeedingConsent ||
     preview.plans.some((one) => isAboutDeliberateSetting(one.finding));
-  const request: RepairRequest = finding !== 'all' && isRequestedByName ? { finding: finding.id } : {};
+  const request: RepairRequest =
+    finding !== 'all' && isRequestedByName ? { findingNameOrId: finding.id } : {};
   const proposal = proposeRepair(context, preview, request, askToResolveKeyConflict);
   const result = await confirmAndRunProposal(
     context,
@@ -173,12 +174,16 @@ export const repairFindingCommand: CommandHandler = async (baseContext, args) =>
 
 async function showRepairResult(context: CommandContext, result: RepairOutcome): Promise<void> {
   const dashboardButton = openDashboardButton(result.examinedTopology.id);
-  if (!result.resolved || !isResultVisibleInDashboard(context, result.examinedTopology.id, result.summary))
-    context.notify(repairResultMessage(result), { buttons: result.resolved ? [] : [dashboardButton] });
+  if (!result.isResolved || !isResultVisibleInDashboard(context, result.examinedTopology.id, result.summary))
+    context.notify(repairResultMessage(result), { buttons: result.isResolved ? [] : [dashboardButton] });
   for (const remark of result.remarks) context.notify(remark, { buttons: [dashboardButton] });
-  context.nextStarts.set(result.examinedTopology.id, result.nextStart, result.remaining);
-  if (result.edits.length > 0) showManualEdits(context, result);
-  const nextStart = result.nextStart;
+  context.nextStartCache.set(
+    result.examinedTopology.id,
+    result.nextStartPrediction,
+    result.remainingProblems,
+  );
+  if (result.manualEdits.length > 0) showManualEdits(context, result);
+  const nextStart = result.nextStartPrediction;
   if (nextStart?.patch) await offerPatch(context, result.examinedTopology.id, nextStart, nextStart.patch);
   else warnOfNextStartProblems(context, result.examinedTopology.id, nextStart);
 }
@@ -186,7 +191,7 @@ async function showRepairResult(context: CommandContext, result: RepairOutcome):
 /** Shows the edits for servers whose files we cannot read, and keeps that advice in the activity. */
 function showManualEdits(
   { notify, activity }: CommandContext,
-  { examinedTopology, edits }: RepairOutcome,
+  { examinedTopology, manualEdits: edits }: RepairOutcome,
 ): void {
   for (const edit of edits)
     activity.addEvent(examinedTopology.id, {
@@ -209,7 +214,12 @@ function showManualEdits(
   );
 }
 
-function repairResultMessage({ resolved, summary, remaining, unchecked }: RepairOutcome): Text {
+function repairResultMessage({
+  isResolved: resolved,
+  summary,
+  remainingProblems: remaining,
+  problemsWithoutFinding: unchecked,
+}: RepairOutcome): Text {
   if (resolved) return text('{0}. The problem is resolved.', summary);
   const remainingProblems = [...rootCausesIn(remaining).map(({ what }) => what), ...unchecked];
   return text('{0}: {1}', summary, joinTexts(remainingProblems, '; ') ?? '');

@@ -6,11 +6,11 @@ import { text } from '../../core/model/text';
 import { localizedStringToText } from '../../core/stored/exercise-plan';
 import { exerciseNotesOfKind } from '../../core/stored/exercise-progress';
 import { explainTopology, verifyAndReportTopology } from '../../diagnosis/reports/report';
-import type { ListedExerciseAttempt } from '../../learn/exercises/exercise-work';
+import type { ListedExerciseAttempt } from '../../learn/exercises/exercise-attempt';
 import {
   exercisePlanOf,
   planTextWithNodeNames,
-  WIRING_EXERCISE_BY_SHAPE,
+  SETUP_EXERCISE_BY_SHAPE,
 } from '../../learn/exercises/plan-of';
 import {
   furthestAttemptPerExercise,
@@ -100,7 +100,7 @@ async function chooseAndSaveExerciseReport(
   // Other titles are long, and may be anything.
   const shapeTitles = new Set(
     exercises.map(({ progress }) =>
-      localize(localizedStringToText(WIRING_EXERCISE_BY_SHAPE[progress.shape].title)),
+      localize(localizedStringToText(SETUP_EXERCISE_BY_SHAPE[progress.shape].title)),
     ),
   );
   const areAllBuiltInExercises = exercises.every(({ progress }) => builtInStepsOf(progress).length > 0);
@@ -165,7 +165,7 @@ async function chooseExercises(
     return { exercises: allExercises, wantsToChangeName: false };
   const isOtherAttempt = (exercise: ListedExerciseAttempt): boolean =>
     currentExercise !== undefined &&
-    !exercise.storedWork &&
+    !exercise.storedAttempt &&
     isSameExercise(exercisePlanOf(exercise.progress), exercisePlanOf(currentExercise.progress));
   const hasBegun = ({ progress }: ListedExerciseAttempt): boolean =>
     progress.done > 0 || exerciseNotesOfKind(progress, 'answer').length > 0;
@@ -173,14 +173,14 @@ async function chooseExercises(
     allExercises.filter((one) => one === currentExercise || (hasBegun(one) && !isOtherAttempt(one))),
   );
   const items = allExercises.map((exercise) => {
-    const { topology, progress, storedWork } = exercise;
+    const { topology, progress, storedAttempt } = exercise;
     return {
       // A file's `$(name)` must not become an icon.
       label: localize(planTextWithNodeNames(progress, exercisePlanOf(progress).title)).replaceAll(
         '$(',
         '\\$(',
       ),
-      description: `${storedWork ? t('kept') : topology.name} · ${progress.done}/${exerciseStepCount(progress)}`,
+      description: `${storedAttempt ? t('kept') : topology.name} · ${progress.done}/${exerciseStepCount(progress)}`,
       picked: preselected.includes(exercise),
       exercise,
     };

@@ -4,10 +4,10 @@ import type { Log } from '../../core/model/log';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { parseJson } from '../../core/model/util/json';
 import type { WatchedAddressEntry } from '../../diagnosis/addresses/address-entry';
-import type { AddressSurvey } from '../../diagnosis/addresses/address-survey';
+import type { AddressTopologyPoller } from '../../diagnosis/addresses/address-survey';
 import type { WatchedNamespaceEntry } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
-import { AddressMonitor, type SavedAddressAccess } from '../../diagnosis/watch/address-monitor';
+import { AddressMonitor, type SavedAddressEntry } from '../../diagnosis/watch/address-monitor';
 import { settings } from '../core/settings';
 
 type AddressStorage = Pick<ExtensionContext, 'workspaceState' | 'secrets'>;
@@ -31,7 +31,7 @@ const readSavedAddresses = ({ workspaceState }: AddressStorage): Record<string, 
 const readSavedNamespaces = ({ workspaceState }: AddressStorage): Record<string, WatchedNamespaceEntry> =>
   workspaceState.get(NAMESPACES_KEY) ?? {};
 
-const loadSavedAccess = (storage: AddressStorage): Promise<SavedAddressAccess[]> =>
+const loadSavedAccess = (storage: AddressStorage): Promise<SavedAddressEntry[]> =>
   Promise.all(
     Object.values(readSavedAddresses(storage)).map(async ({ entry, secret }) => {
       try {
@@ -69,7 +69,7 @@ export class SavedAddressMonitor extends AddressMonitor {
     const entries = Object.entries(before).map(([id, saved]) => {
       const nodes = this.store.get(id)?.nodes ?? [];
       const peerAddresses = nodes.map(({ name }) => name).slice(0, MAX_SAVED_PEER_ADDRESSES);
-      const shouldUpdate = peerAddresses.length > 1 && nodes.some(({ answer }) => 'server' in answer);
+      const shouldUpdate = peerAddresses.length > 1 && nodes.some(({ pollResult }) => 'server' in pollResult);
       return [
         id,
         shouldUpdate ? { ...saved, entry: { ...saved.entry, known: peerAddresses } } : saved,
@@ -79,8 +79,8 @@ export class SavedAddressMonitor extends AddressMonitor {
     if (!deepEqual(after, before)) await this.#storage.workspaceState.update(ADDRESSES_KEY, after);
   }
 
-  async add(survey: AddressSurvey): Promise<void> {
-    const { entry, logins } = survey.access;
+  async add(survey: AddressTopologyPoller): Promise<void> {
+    const { entry, logins } = survey.entryWithLogins;
     const secretKey = logins.length > 0 ? `logins ${crypto.randomUUID()}` : undefined;
     if (secretKey) await this.#storage.secrets.store(secretKey, JSON.stringify(logins));
     await this.#replaceSavedAddress(survey.id, { entry, secret: secretKey });
@@ -88,7 +88,7 @@ export class SavedAddressMonitor extends AddressMonitor {
   }
 
   async addNamespace(survey: PodSurvey): Promise<void> {
-    await this.relist();
+    await this.relistTopologies();
     await this.#storage.workspaceState.update(NAMESPACES_KEY, {
       ...readSavedNamespaces(this.#storage),
       [survey.id]: survey.entry,
@@ -106,7 +106,7 @@ export class SavedAddressMonitor extends AddressMonitor {
   }
 
   async #replaceSavedAddress(id: string, saved: SavedAddress | undefined): Promise<void> {
-    await this.relist();
+    await this.relistTopologies();
     const { [id]: previous, ...others } = readSavedAddresses(this.#storage);
     await this.#storage.workspaceState.update(ADDRESSES_KEY, saved ? { ...others, [id]: saved } : others);
     if (!previous?.secret) return;

@@ -7,7 +7,7 @@ import type { TopologyShape } from '../../core/model/spec';
 import { observedRole } from '../../core/model/topology';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
 import { resolveScriptCommand } from '../../drills/drill/runbook';
-import { FAULT_KINDS } from '../../drills/faults/faults';
+import { FAULT_DEFINITIONS } from '../../drills/faults/faults';
 import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../drills/programs/old-connections';
 import { type PromptChoice, type PromptStep, runPromptSteps } from '../core/dialogs/prompt';
 import { failureSentence, localize, t } from '../core/localize';
@@ -29,7 +29,7 @@ import { validateRequestUrl } from './offer-url';
 /** The context that the summary of a drill needs. */
 export interface DrillChoiceContext {
   readonly topology: TopologySnapshot;
-  readonly state: Memento;
+  readonly workspaceState: Memento;
   /** Whether programs work through an endpoint that this window has opened. */
   readonly isEndpointInUse: boolean;
   /** @throws Failure if that drill is not possible */
@@ -58,7 +58,7 @@ export async function askForDrillChoice(
           ? t('Your program did not get going. Select what to change')
           : t('Press Enter to start the drill, or select what to change'),
         items: startDrillRow(context, currentChoice).then((row) => [row, ...rows]),
-        isActive: (value) => value === startProblem?.field,
+        isActive: (value) => value === startProblem?.suspectedField,
       });
       if (action === undefined) return undefined;
       if (action === 'start') return currentChoice;
@@ -78,15 +78,15 @@ async function startDrillRow(
   choice: DrillChoice,
 ): Promise<SummaryRow> {
   try {
-    if (choice.script) await resolveScriptCommand(choice.script);
-    const { rescue } = await planDrill(choice);
+    if (choice.scriptPath) await resolveScriptCommand(choice.scriptPath);
+    const { expectedRecovery: rescue } = await planDrill(choice);
     return {
       value: 'start',
       label: `$(play) ${t('Start the drill')}`,
       description: t('It affects everyone who uses {0}', topology.name),
       // The plan is about the first master, which may not be the one that is broken.
       detail: localize(
-        isVictimUndecided(topology, choice) ? FAULT_KINDS[choice.fault].words.analogy : rescue.expect,
+        isVictimUndecided(topology, choice) ? FAULT_DEFINITIONS[choice.fault].texts.analogy : rescue.expect,
       ),
     };
   } catch (error) {
@@ -100,7 +100,7 @@ async function startDrillRow(
 }
 
 function fieldRows({ topology, isEndpointInUse }: DrillChoiceContext, choice: DrillChoice): SummaryRow[] {
-  const { program, connection, oldConnections, fault, script } = choice;
+  const { program, connectionMode: connection, oldConnections, fault, scriptPath: script } = choice;
   const node = chosenVictim(topology, choice);
   const oldConnectionsRow: SummaryRow = {
     value: 'oldConnections',
@@ -121,13 +121,17 @@ function fieldRows({ topology, isEndpointInUse }: DrillChoiceContext, choice: Dr
     ...programRows(topology.shape, choice),
     ...((program ? connection === 'endpoint' : isEndpointInUse && !script) ? [oldConnectionsRow] : []),
     ...(fault === 'none' ? [] : [victimRow]),
-    { value: 'fault', label: `$(zap) ${t('Fault')}`, description: localize(FAULT_KINDS[fault].words.name) },
+    {
+      value: 'fault',
+      label: `$(zap) ${t('Fault')}`,
+      description: localize(FAULT_DEFINITIONS[fault].texts.name),
+    },
     ...(workspace.isTrusted ? [scriptRow] : []),
   ];
 }
 
 function programRows(shape: TopologyShape, choice: DrillChoice): SummaryRow[] {
-  const { program, connection, startProblem } = choice;
+  const { program, connectionMode: connection, startProblem } = choice;
   const label = `$(terminal) ${t('Program')}`;
   if (!program) {
     const noProgramItem = testClientsOnlyItem();
@@ -135,8 +139,8 @@ function programRows(shape: TopologyShape, choice: DrillChoice): SummaryRow[] {
   }
   const connectionChoice = connectionItem(shape, connection);
   const advice = startProblem && sentinelConnectionAdvice(shape, choice);
-  const urlProblem = startProblem?.url
-    ? t('{0} did not work. Enter another URL.', startProblem.url)
+  const urlProblem = startProblem?.failedUrl
+    ? t('{0} did not work. Enter another URL.', startProblem.failedUrl)
     : t('Your program did not use Redis. If it is a web server, enter a URL.');
   return [
     {
@@ -144,7 +148,7 @@ function programRows(shape: TopologyShape, choice: DrillChoice): SummaryRow[] {
       label,
       description: program.line,
       detail:
-        startProblem && startProblem.field !== 'url'
+        startProblem && startProblem.suspectedField !== 'url'
           ? `$(warning) ${t('This command did not work. Its output is in the terminal.')}`
           : t('It is started in the folder {0}, and stopped after the drill.', basename(program.folder)),
     },
@@ -152,7 +156,10 @@ function programRows(shape: TopologyShape, choice: DrillChoice): SummaryRow[] {
       value: 'url',
       label: `$(globe) ${t('URL to request')}`,
       description: program.url ?? t('Offered if your program prints one and is idle'),
-      ...(startProblem?.field === 'url' && { description: t('None'), detail: `$(warning) ${urlProblem}` }),
+      ...(startProblem?.suspectedField === 'url' && {
+        description: t('None'),
+        detail: `$(warning) ${urlProblem}`,
+      }),
     },
     {
       value: 'connection',
@@ -198,7 +205,7 @@ function oldConnectionsItem(value: OldConnectionsMode): PromptChoice<OldConnecti
 }
 
 /** A question that sets a field to one of several values. */
-function createFieldPickStep<F extends 'connection' | 'oldConnections' | 'fault' | 'victim'>(
+function createFieldPickStep<F extends 'connectionMode' | 'oldConnections' | 'fault' | 'victimId'>(
   field: F,
   placeholder: string,
   items: (choice: DrillChoice) => PromptChoice<NonNullable<DrillChoice[F]>>[],
@@ -215,7 +222,7 @@ function createFieldPickStep<F extends 'connection' | 'oldConnections' | 'fault'
 
 const fieldSteps = ({
   topology,
-  state,
+  workspaceState: state,
 }: DrillChoiceContext): Record<DrillField, PromptStep<DrillChoice>> => ({
   async program(prompt, choice) {
     const programAnswer = await runPromptSteps(
@@ -226,8 +233,8 @@ const fieldSteps = ({
     if (!programAnswer) return undefined;
     const isMaster = observedRole(chosenVictim(topology, choice)) === 'master';
     const resetFields = programAnswer.program && {
-      script: undefined,
-      ...(!isMaster && { victim: undefined }),
+      scriptPath: undefined,
+      ...(!isMaster && { victimId: undefined }),
     };
     return { ...choice, program: programAnswer.program, ...resetFields };
   },
@@ -245,7 +252,7 @@ const fieldSteps = ({
     if (input === undefined) return undefined;
     return { ...choice, program: program && { ...program, url: input.trim() || undefined } };
   },
-  connection: createFieldPickStep('connection', t('How does your program connect to Redis?'), () =>
+  connection: createFieldPickStep('connectionMode', t('How does your program connect to Redis?'), () =>
     CONNECTION_MODES_BY_SHAPE[topology.shape].map((one) => connectionItem(topology.shape, one)),
   ),
   oldConnections: createFieldPickStep(
@@ -255,11 +262,11 @@ const fieldSteps = ({
   ),
   fault: createFieldPickStep('fault', t('Select what happens to the node'), (choice) =>
     offeredFaults(topology, choice).map((value) => {
-      const { name, analogy } = FAULT_KINDS[value].words;
+      const { name, analogy } = FAULT_DEFINITIONS[value].texts;
       return { value, label: localize(name), detail: localize(analogy) };
     }),
   ),
-  victim: createFieldPickStep('victim', t('Select a node to break'), ({ program }) =>
+  victim: createFieldPickStep('victimId', t('Select a node to break'), ({ program }) =>
     breakableNodes(topology).map((node) => ({
       value: node.id,
       label: node.name,

@@ -66,7 +66,7 @@ async function showRecordingStatus(
 ): Promise<void> {
   const item = window.createStatusBarItem(STOP_COMMAND, StatusBarAlignment.Left);
   const update = (): void => {
-    item.text = `$(record) ${t('Recording {0}: {1} commands', name, formatCount(recording.commands()))}`;
+    item.text = `$(record) ${t('Recording {0}: {1} commands', name, formatCount(recording.commandCount()))}`;
   };
   item.name = t('Cluster check of {0}', name);
   item.tooltip = t('Stop and Show Report');

@@ -26,26 +26,26 @@ export interface DrillChoice {
   /** Undefined: only the test clients work. */
   readonly program: ChosenProgram | undefined;
   /** The path of a script to run, instead of a program. */
-  readonly script?: string | undefined;
-  readonly connection: ProgramConnectionMode;
+  readonly scriptPath?: string | undefined;
+  readonly connectionMode: ProgramConnectionMode;
   readonly oldConnections: OldConnectionsMode;
   readonly fault: Fault;
   /** The id of the node to break; by default a master, and one that the program uses. */
-  readonly victim: string | undefined;
+  readonly victimId: string | undefined;
   /** Set if the program did not get to work in the previous attempt. */
   readonly startProblem?: ProgramStartProblem | undefined;
 }
 
 /** The answer that is most likely to blame, with the URL that was requested in vain. */
 export interface ProgramStartProblem {
-  readonly field: 'program' | 'url' | 'connection';
-  readonly url?: string | undefined;
+  readonly suspectedField: 'program' | 'url' | 'connection';
+  readonly failedUrl?: string | undefined;
 }
 
 /** Says how to get the variables for sentinels, if the topology has sentinels and the drill hides them. */
 export function sentinelConnectionAdvice(
   shape: TopologyShape,
-  { connection }: DrillChoice,
+  { connectionMode: connection }: DrillChoice,
 ): Text | undefined {
   return shape === 'sentinel' && connection === 'endpoint'
     ? text('If your program reads REDIS_SENTINELS, change “Connects to” from “One address” to “Sentinels”.')
@@ -58,18 +58,18 @@ export function guessProgramStartProblem(
   choice: DrillChoice,
   isIdle: boolean,
 ): ProgramStartProblem {
-  if (isIdle) return { field: 'url', url: choice.program?.url };
-  return { field: sentinelConnectionAdvice(shape, choice) ? 'connection' : 'program' };
+  if (isIdle) return { suspectedField: 'url', failedUrl: choice.program?.url };
+  return { suspectedField: sentinelConnectionAdvice(shape, choice) ? 'connection' : 'program' };
 }
 
 /** The answers of an earlier drill of a program. Only a drill through an endpoint has stored `oldConnections`. */
 export function connectionChoiceOfEarlierDrill(
   shape: TopologyShape,
   drill: { readonly oldConnections?: OldConnectionsMode | undefined } | undefined,
-): Pick<DrillChoice, 'connection' | 'oldConnections'> {
+): Pick<DrillChoice, 'connectionMode' | 'oldConnections'> {
   const previousConnection = drill && (drill.oldConnections ? 'endpoint' : 'nodes');
   return {
-    connection:
+    connectionMode:
       CONNECTION_MODES_BY_SHAPE[shape].find((one) => one === previousConnection) ??
       CONNECTION_MODES_BY_SHAPE[shape][0],
     oldConnections: drill?.oldConnections ?? 'keep',
@@ -85,7 +85,7 @@ export async function defaultDrillChoice(
     program: await findDefaultDrillProgram(workspaceState),
     ...connectionChoiceOfEarlierDrill(shape, readRememberedPrograms(workspaceState)[0]?.drills[0]),
     fault: 'freeze',
-    victim: undefined,
+    victimId: undefined,
   };
 }
 
@@ -100,7 +100,7 @@ export function breakableNodes(topology: TopologySnapshot): NodeSnapshot[] {
 }
 
 /** @throws Failure if the node is gone, or if none is running */
-export function chosenVictim(topology: TopologySnapshot, { victim }: DrillChoice): NodeSnapshot {
+export function chosenVictim(topology: TopologySnapshot, { victimId: victim }: DrillChoice): NodeSnapshot {
   if (victim !== undefined) return requireTopologyExists(topology.nodes.find(({ id }) => id === victim));
   const [node] = breakableNodes(topology);
   if (!node) throw new Failure(text('No node of {0} is running', topology.name));
@@ -108,12 +108,14 @@ export function chosenVictim(topology: TopologySnapshot, { victim }: DrillChoice
 }
 
 /** Whether the master is only chosen once the program works. */
-export const isVictimUndecided = ({ shape }: TopologySnapshot, { program, victim }: DrillChoice): boolean =>
-  shape === 'cluster' && program !== undefined && victim === undefined;
+export const isVictimUndecided = (
+  { shape }: TopologySnapshot,
+  { program, victimId: victim }: DrillChoice,
+): boolean => shape === 'cluster' && program !== undefined && victim === undefined;
 
 /** Freezing comes first: most programs survive a crash, which closes their connections, but few a silent master. */
 export const offeredFaults = (topology: TopologySnapshot, choice: DrillChoice): Fault[] => [
-  ...(choice.script ? (['none'] as const) : []),
+  ...(choice.scriptPath ? (['none'] as const) : []),
   ...possibleFaults(chosenVictim(topology, choice), topology).toSorted(
     (a, b) => Number(b === 'freeze') - Number(a === 'freeze'),
   ),

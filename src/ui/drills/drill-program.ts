@@ -46,10 +46,10 @@ export async function runDrillWithUserProgram(
   assertMayStartPrograms();
   const { monitor, workspaceState, storageFolder } = context;
   const { id } = topology;
-  const { fault, victim } = choice;
+  const { fault, victimId: victim } = choice;
   let { program } = choice;
   const access = await prepareProgramConnectionSettings(monitor, id, storageFolder);
-  const oldConnections = choice.connection === 'endpoint' ? choice.oldConnections : undefined;
+  const oldConnections = choice.connectionMode === 'endpoint' ? choice.oldConnections : undefined;
 
   const victimName = isVictimUndecided(topology, choice)
     ? text('the master that your program uses')
@@ -67,13 +67,13 @@ export async function runDrillWithUserProgram(
   const title = t('Failure drill on {0}', topology.name);
   const commandLabel = programLabelOfShellLine(program.line);
   const terminal = new ProgramTerminal(commandLabel);
-  const failedUrl = failedChoices.get(id)?.startProblem?.url;
+  const failedUrl = failedChoices.get(id)?.startProblem?.failedUrl;
   failedChoices.delete(id);
   let startProblem: ProgramStartProblem | undefined;
   const rethrowWithAdvice = async (error: unknown): Promise<never> => {
     if (!startProblem || !(error instanceof Failure)) throw error;
     await forgetProgram(workspaceState, program);
-    const url = startProblem.field === 'url' ? undefined : program.url;
+    const url = startProblem.suspectedField === 'url' ? undefined : program.url;
     failedChoices.set(id, { ...choice, program: { ...program, url }, startProblem });
     const { what, why } = error;
     const advice = [sentinelConnectionAdvice(topology.shape, choice), error.next].filter(
@@ -91,14 +91,24 @@ export async function runDrillWithUserProgram(
     // If we open an endpoint just for this program, every connection to it counts as the program's, as in the CLI.
     const dedicatedEndpoint =
       oldConnections && !sharedEndpoint
-        ? await openMasterEndpoint(context, { id, access }, { program: commandLabel }, cancelableOperation)
+        ? await openMasterEndpoint(
+            context,
+            { id, connectionSettings: access },
+            { program: commandLabel },
+            cancelableOperation,
+          )
         : undefined;
     const usedEndpoint = sharedEndpoint ?? dedicatedEndpoint;
     const forwardedNodes =
       !usedEndpoint && isPublishedOnlyOnLoopback(context, id)
-        ? await openNodeForwarders(context, { id, access }, commandLabel, cancelableOperation)
+        ? await openNodeForwarders(
+            context,
+            { id, connectionSettings: access },
+            commandLabel,
+            cancelableOperation,
+          )
         : undefined;
-    const { variables } = usedEndpoint ?? forwardedNodes ?? access;
+    const variables = usedEndpoint?.envVariables ?? (forwardedNodes ?? access).variables;
     const programToDrill: ProgramToDrill = {
       command: commandLabel,
       start: () => terminal.start(program, variables),
@@ -106,7 +116,7 @@ export async function runDrillWithUserProgram(
       // Without a button, VS Code shows one line, which ends before the address.
       warn: (message) => void window.showWarningMessage(localize(message), t('Close')),
       proxy: usedEndpoint
-        ? { endpoint: usedEndpoint.endpoint, ...(oldConnections && { oldConnections }) }
+        ? { endpoint: usedEndpoint.endpoint, ...(oldConnections && { oldConnectionsMode: oldConnections }) }
         : forwardedNodes,
       url: parseRequestUrl(program.url ?? ''),
       async offerUrl(signal) {
@@ -117,7 +127,7 @@ export async function runDrillWithUserProgram(
         if (url) program = { ...program, url: url.href };
         return url;
       },
-      noteUnusable(isIdle) {
+      onUnusable(isIdle) {
         startProblem = guessProgramStartProblem(topology.shape, { ...choice, program }, isIdle);
       },
       urlAdvice: text(
@@ -127,7 +137,7 @@ export async function runDrillWithUserProgram(
     try {
       return await runDrillWithProgram(
         context,
-        await monitor.query(id),
+        await monitor.queryNodesOrThrow(id),
         programToDrill,
         { fault, victim },
         cancelableOperation,

@@ -27,7 +27,7 @@ export function lastDrillScriptPath(workspaceState: Memento): string | undefined
 export const chooseScriptStep =
   (workspaceState: Memento): PromptStep<DrillChoice> =>
   async (prompt, choice) => {
-    const lastPath = choice.script ?? lastDrillScriptPath(workspaceState);
+    const lastPath = choice.scriptPath ?? lastDrillScriptPath(workspaceState);
     const chosen = await prompt.pick<{ readonly path: string } | 'other' | 'none'>({
       placeholder: t('Select the script to run while the test clients write'),
       items: [
@@ -39,14 +39,14 @@ export const chooseScriptStep =
       ],
     });
     if (chosen === undefined) return undefined;
-    if (chosen === 'none') return { ...choice, script: undefined };
+    if (chosen === 'none') return { ...choice, scriptPath: undefined };
     const scriptPath = chosen === 'other' ? await askForFile() : chosen.path;
     if (scriptPath === undefined) return undefined;
     return {
       ...choice,
-      script: scriptPath,
+      scriptPath,
       program: undefined,
-      fault: choice.script ? choice.fault : 'none',
+      fault: choice.scriptPath ? choice.fault : 'none',
     };
   };
 
@@ -63,7 +63,7 @@ async function askForFile(): Promise<string | undefined> {
 export async function runDrillWithScript(
   context: CommandContext,
   topology: TopologySnapshot,
-  { script, fault, victim }: DrillChoice & { readonly script: string },
+  { scriptPath: script, fault, victimId: victim }: DrillChoice & { readonly scriptPath: string },
   mustConfirm: boolean,
 ): Promise<number> {
   assertMayStartPrograms();
@@ -75,8 +75,7 @@ export async function runDrillWithScript(
   );
   const name = basename(script);
   const terminal = new ProgramTerminal(name);
-  const startScript = () =>
-    terminal.start({ line: script, folder: dirname(script), words: commandArgs }, variables);
+  const startScript = () => terminal.start({ line: script, folder: dirname(script), commandArgs }, variables);
   const request = { node: victim, fault: fault === 'none' ? undefined : fault };
   const runbook = { name, timeoutMs: DEFAULT_SCRIPT_TIMEOUT_MS, start: startScript };
   const proposal = await proposeDrill(context, topology, request, undefined, runbook);

@@ -55,10 +55,10 @@ export const drillCommand: CommandHandler = async (baseContext, args) => {
       : breakableNodes(topology).find((node) => isSelectedInTree(node.id));
     return showSummaryAndRunDrill(context, topology.id, {
       ...defaultChoice,
-      victim: victimId ?? selectedNode?.id,
+      victimId: victimId ?? selectedNode?.id,
     });
   }
-  const choice = { ...defaultChoice, program: undefined, startProblem: undefined, fault, victim: victimId };
+  const choice = { ...defaultChoice, program: undefined, startProblem: undefined, fault, victimId };
   if (!victimId || findEndpointWithPrograms(topology.id))
     return showSummaryAndRunDrill(context, topology.id, choice);
   await startDrill(context, topology.id, choice, true);
@@ -74,7 +74,7 @@ export const repeatProgramDrillCommand: CommandHandler = async (baseContext, arg
   const isRequestedDrill = ({ at }: { readonly at: number }): boolean => at === drillTime;
   const { fault, script } =
     activity
-      .latest(id, MAX_ACTIVITY_ENTRIES)
+      .latestEntries(id, MAX_ACTIVITY_ENTRIES)
       .flatMap(({ drill }) => drill ?? [])
       .find(isRequestedDrill) ?? {};
   const program = readRememberedPrograms(workspaceState).find(({ drills }) => drills.some(isRequestedDrill));
@@ -83,19 +83,19 @@ export const repeatProgramDrillCommand: CommandHandler = async (baseContext, arg
     ...connectionChoiceOfEarlierDrill(shape, program.drills.find(isRequestedDrill)),
   };
   if (programChoice && fault)
-    return startDrill(context, id, { ...programChoice, fault, victim: undefined }, true);
+    return startDrill(context, id, { ...programChoice, fault, victimId: undefined }, true);
   const defaultChoice = lastFailedDrillChoice(id) ?? (await defaultDrillChoice(workspaceState, topology));
   const lastScriptPath = workspace.isTrusted ? lastDrillScriptPath(workspaceState) : undefined;
   const scriptChoice = script && {
     program: undefined,
-    script: lastScriptPath && basename(lastScriptPath) === script.name ? lastScriptPath : undefined,
+    scriptPath: lastScriptPath && basename(lastScriptPath) === script.name ? lastScriptPath : undefined,
   };
   await showSummaryAndRunDrill(context, id, {
     ...defaultChoice,
     ...programChoice,
     ...scriptChoice,
     fault: fault ?? defaultChoice.fault,
-    victim: undefined,
+    victimId: undefined,
   });
 };
 
@@ -106,7 +106,7 @@ async function showSummaryAndRunDrill(
   initialChoice: DrillChoice,
 ): Promise<void> {
   const { monitor, workspaceState } = context;
-  const topology = await monitor.query(id);
+  const topology = await monitor.queryNodesOrThrow(id);
   assertActionPossible(topology, 'drill');
   let mustConfirm = true;
   const planDrill = async (choice: DrillChoice): Promise<DrillPlan> => {
@@ -123,7 +123,7 @@ async function showSummaryAndRunDrill(
   };
   const isEndpointInUse = findEndpointWithPrograms(id) !== undefined;
   const choice = await askForDrillChoice(
-    { topology, state: workspaceState, isEndpointInUse, planDrill },
+    { topology, workspaceState, isEndpointInUse, planDrill },
     initialChoice,
   );
   await startDrill(context, id, choice, mustConfirm);
@@ -136,15 +136,15 @@ async function startDrill(
   choice: DrillChoice,
   mustConfirm: boolean,
 ): Promise<void> {
-  const { program, script } = choice;
+  const { program, scriptPath: script } = choice;
   try {
-    const topology = await context.monitor.query(id);
+    const topology = await context.monitor.queryNodesOrThrow(id);
     const drillTime = program
       ? await runDrillWithUserProgram(context, topology, { ...choice, program }, mustConfirm)
       : script
-        ? await runDrillWithScript(context, topology, { ...choice, script }, mustConfirm)
+        ? await runDrillWithScript(context, topology, { ...choice, scriptPath: script }, mustConfirm)
         : await runDrillWithTestClients(context, topology, choice, mustConfirm);
-    context.openDashboard(id, { drill: drillTime });
+    context.openDashboard(id, { drillFaultAt: drillTime });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     throw new ResumableFailure(error, {
@@ -163,7 +163,7 @@ async function runDrillWithTestClients(
   const { fault, oldConnections } = choice;
   const node = chosenVictim(topology, choice);
   const endpoint = findEndpointWithPrograms(topology.id);
-  const endpointOptions = endpoint && { endpoint, oldConnections };
+  const endpointOptions = endpoint && { endpoint, oldConnectionsMode: oldConnections };
   const proposal = await proposeDrill(context, topology, { node: node.id, fault }, endpointOptions);
   if (mustConfirm) await confirmInDialog(proposal, t('Start'));
   context.openDashboard(topology.id);
@@ -199,7 +199,8 @@ export async function saveDrillReport(
 function buildReportFile({ monitor, activity }: CommandContext, topologyId: string, drillTime: number) {
   const topologyName = monitor.store.get(topologyId)?.name;
   const isRequestedEntry = ({ drill, programs }: ActivityEntry) => (drill ?? programs)?.at === drillTime;
-  const { drill, programs } = activity.latest(topologyId, MAX_ACTIVITY_ENTRIES).find(isRequestedEntry) ?? {};
+  const { drill, programs } =
+    activity.latestEntries(topologyId, MAX_ACTIVITY_ENTRIES).find(isRequestedEntry) ?? {};
   const timestamp = new Date(drillTime).toISOString().slice(0, 16).replace(/\D/g, '-');
   const toFile = (name: string, report: ReportDocument) => ({
     name: `${topologyName}-${name}-${timestamp}.md`,
@@ -217,7 +218,7 @@ const handledDrillIds = new Set<string>();
 /** Undoes the faults of drills whose windows were closed, and tells the user. */
 export async function undoInterruptedDrills(context: CommandContext): Promise<void> {
   const { monitor, log } = context;
-  const operation = { signal: NEVER_ABORTED, step: (step: Text) => log.info(render(step)) };
+  const operation = { signal: NEVER_ABORTED, reportStep: (step: Text) => log.info(render(step)) };
   for (const drill of monitor.store.interruptedDrills) {
     const name = monitor.store.findNode(drill.node)?.node.name;
     if (name === undefined || handledDrillIds.has(drill.id)) continue;

@@ -16,15 +16,15 @@ const OPEN_ENDPOINT_COMMAND: CommandId = 'redisTopologyLab.openEndpoint';
 /** How often it is checked that an endpoint's topology still exists, ms. */
 const TOPOLOGY_CHECK_INTERVAL_MS = 1000;
 
-interface WindowEndpoint extends Pick<EndpointUnderDrill, 'endpoint'> {
+interface OpenMasterEndpoint extends Pick<EndpointUnderDrill, 'endpoint'> {
   readonly address: Address;
-  readonly variables: Readonly<Record<string, string>>;
+  readonly envVariables: Readonly<Record<string, string>>;
   /** Shows a notification with the endpoint's address and its actions. */
   showNotification(): void;
 }
 
 /** The endpoints of this window, by topology id. */
-const endpointsByTopologyId = new Map<string, WindowEndpoint>();
+const endpointsByTopologyId = new Map<string, OpenMasterEndpoint>();
 
 /** Opens an address that follows a topology's master, or shows the one that is open. It has an item in the status bar. */
 export const openEndpointCommand: CommandHandler = async (baseContext, args) => {
@@ -38,8 +38,12 @@ export const openEndpointCommand: CommandHandler = async (baseContext, args) => 
   if (endpointsByTopologyId.has(id)) return endpointsByTopologyId.get(id)?.showNotification();
   assertValidEndpointOptions(shape, {});
   const access = await prepareProgramConnectionSettings(monitor, id, storageFolder);
-  const operation = { signal: NEVER_ABORTED, step() {} };
-  const { endpoint, address, variables } = await openMasterEndpoint(context, { id, access }, {}, operation);
+  const operation = { signal: NEVER_ABORTED, reportStep() {} };
+  const {
+    endpoint,
+    address,
+    envVariables: variables,
+  } = await openMasterEndpoint(context, { id, connectionSettings: access }, {}, operation);
   // The command may have been run twice at once.
   if (endpointsByTopologyId.has(id)) return endpoint.close();
   const message = t(
@@ -62,7 +66,7 @@ export const openEndpointCommand: CommandHandler = async (baseContext, args) => 
     await endpoint.close();
   };
   const timer = setInterval(() => {
-    if (monitor.store.listed && !monitor.store.get(id)) void close();
+    if (monitor.store.hasBeenListed && !monitor.store.get(id)) void close();
   }, TOPOLOGY_CHECK_INTERVAL_MS);
   const showNotification = (): void =>
     showInfoNotification(
@@ -75,16 +79,16 @@ export const openEndpointCommand: CommandHandler = async (baseContext, args) => 
       commandButton(t('Copy Connection Code…'), 'redisTopologyLab.copyConnectionCode', id),
       { title: t('Close Endpoint'), run: close },
     );
-  endpointsByTopologyId.set(id, { endpoint, address, variables, showNotification });
+  endpointsByTopologyId.set(id, { endpoint, address, envVariables: variables, showNotification });
   showNotification();
 };
 
 /** The endpoint that this window has opened for a topology, if programs work through it. */
-export function findEndpointWithPrograms(topologyId: string): WindowEndpoint['endpoint'] | undefined {
+export function findEndpointWithPrograms(topologyId: string): OpenMasterEndpoint['endpoint'] | undefined {
   const endpoint = endpointsByTopologyId.get(topologyId)?.endpoint;
   return endpoint?.traffic.hasSteadyProgram(Date.now()) ? endpoint : undefined;
 }
 
 /** The endpoint that this window has opened for a topology, with the variables that lead a program to it. */
-export const findOpenEndpoint = (topologyId: string): WindowEndpoint | undefined =>
+export const findOpenEndpoint = (topologyId: string): OpenMasterEndpoint | undefined =>
   endpointsByTopologyId.get(topologyId);

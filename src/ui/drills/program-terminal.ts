@@ -40,7 +40,7 @@ export class ProgramTerminal implements Pseudoterminal {
 
   /** With `commandArgs`, no shell is involved, and `line` is only shown. @throws Failure */
   async start(
-    { line, folder, words: commandArgs }: ChosenProgram & { readonly words?: readonly [string, ...string[]] },
+    { line, folder, commandArgs }: ChosenProgram & { readonly commandArgs?: readonly [string, ...string[]] },
     variables: Readonly<Record<string, string>>,
   ): Promise<BackgroundProgram> {
     ProgramTerminal.#previousTerminal?.dispose();
@@ -76,13 +76,13 @@ export class ProgramTerminal implements Pseudoterminal {
         ?.setEncoding('utf8')
         .on('data', (chunk: string) => this.#print(chunk))
         .on('data', createPrintedUrlReader(this.#printedUrl.resolve));
-    const { exited, stop } = await superviseProgram(
+    const { exitSignal: exited, stop } = await superviseProgram(
       child,
       this.label,
       (message) => void window.showWarningMessage(localize(message)),
     );
     return {
-      exited,
+      exitSignal: exited,
       stop: async () => {
         const exitMessage = exited.aborted
           ? t('{0} exited with code {1}.', this.label, String(exited.reason))

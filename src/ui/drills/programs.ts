@@ -45,7 +45,10 @@ export const watchProgramsCommand: CommandHandler = async (baseContext, args) =>
   item.show();
   try {
     const { at, programs } = await watchProgramsUntilNextFailure(context, topology, controller.signal);
-    const showReportButton = { title: t('Show Report'), run: () => context.openDashboard(id, { drill: at }) };
+    const showReportButton = {
+      title: t('Show Report'),
+      run: () => context.openDashboard(id, { drillFaultAt: at }),
+    };
     showInfoNotification(
       context.log,
       t('{0}: {1}', name, localize(summarizePrograms(programs))),

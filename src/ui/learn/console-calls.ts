@@ -13,7 +13,7 @@ const consoleSessions = new Map<string, ConsoleSession>();
 const confirmFromDashboard =
   (context: CommandContext, topologyId: string): ConfirmCommand =>
   (title, remarks) =>
-    confirmInDialog({ title, remarks, lines: [] }, t('Run Command')).finally(() =>
+    confirmInDialog({ title, remarks, stepLines: [] }, t('Run Command')).finally(() =>
       context.openDashboard(topologyId),
     );
 

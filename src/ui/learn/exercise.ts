@@ -87,15 +87,15 @@ function describeProgress(
   result?: ExerciseResultSummary,
   inProgressTopology?: TopologySnapshot,
 ): string {
-  const isDone = result !== undefined && result.done >= result.count;
+  const isDone = result !== undefined && result.doneStepCount >= result.totalSteps;
   const states = [
     isDone && `$(pass-filled) ${t('Done')}`,
     inProgressTopology &&
       `$(debug-start) ${t('In progress: step {0} of {1}', (currentStepIndex(inProgressTopology) ?? 0) + 1, plan.steps.length)}`,
   ].filter(Boolean);
   if (states.length > 0) return states.join(' · ');
-  return result?.done
-    ? t('Steps done: {0} of {1}', result.done, result.count)
+  return result?.doneStepCount
+    ? t('Steps done: {0} of {1}', result.doneStepCount, result.totalSteps)
     : t('{0} steps', plan.steps.length);
 }
 
@@ -135,7 +135,7 @@ export async function replaceAndStartExercise(
       ...(availableImages.length > 0 && { chooseImage }),
     });
   });
-  context.reveal(id).catch(warnOnError(log, 'after creation'));
+  context.revealInTree(id).catch(warnOnError(log, 'after creation'));
   context.openDashboard(id);
 }
 
@@ -143,7 +143,7 @@ export async function replaceAndStartExercise(
 async function confirmAndRemoveExercises(context: CommandContext, nextPlan: ExercisePlan): Promise<void> {
   const { monitor, log } = context;
   // Another window may have ended one.
-  await monitor.relist();
+  await monitor.relistTopologies();
   const exerciseTopologies = monitor.store.topologies.filter(({ exercise }) => exercise);
   if (exerciseTopologies.length === 0) return;
   const names = localize(nameList(exerciseTopologies.map(({ name }) => name)));
@@ -223,7 +223,7 @@ export const startExerciseFileCommand: CommandHandler = async (baseContext, [fil
     context,
     {
       spec: specForExercise(plan, 'learn', configuredDefaultImage()),
-      mark: hashFileUri(document.uri),
+      fileUriHash: hashFileUri(document.uri),
       seed: undefined,
     },
     text('Create the topology of the exercise in {0}?', fileNameOf(uri.path)),

@@ -35,7 +35,7 @@ export async function runExerciseStepCall(
     return;
   }
   const { step } = call;
-  exerciseStepStatuses.update(topologyId, { step, failure: undefined });
+  exerciseStepStatuses.update(topologyId, { step, requestError: undefined });
   try {
     if (call.action === 'answer') await answerQuestion(context, topologyId, step, call.choice);
     else if (call.action === 'help') await recordHelpRequest(context, topologyId, step, call.help);
@@ -50,7 +50,7 @@ export async function runExerciseStepCall(
       );
   } catch (error) {
     if (!(error instanceof Cancelled))
-      exerciseStepStatuses.update(topologyId, { step, failure: errorSentence(error) });
+      exerciseStepStatuses.update(topologyId, { step, requestError: errorSentence(error) });
     throw error;
   }
 }
@@ -61,10 +61,17 @@ async function runActions(context: CommandContext, topologyId: string, stepIndex
   const controller = new AbortController();
   actionControllersByTopologyId.set(topologyId, controller);
   const reportProgress = (message: Text | undefined): void =>
-    exerciseStepStatuses.update(topologyId, { step: stepIndex, doing: message, missing: undefined });
+    exerciseStepStatuses.update(topologyId, {
+      step: stepIndex,
+      progressMessage: message,
+      checkFailureReason: undefined,
+    });
   reportProgress(text('Running…'));
   try {
-    await runStepActions(context, topologyId, stepIndex, { signal: controller.signal, step: reportProgress });
+    await runStepActions(context, topologyId, stepIndex, {
+      signal: controller.signal,
+      reportStep: reportProgress,
+    });
   } finally {
     actionControllersByTopologyId.delete(topologyId);
     reportProgress(undefined);
@@ -79,7 +86,7 @@ function watchExercise(context: CommandContext, topologyId: string): () => void 
     return progress !== undefined && progress.done >= exerciseStepCount(progress);
   };
   const stopChecking = watchCurrentStepChecks(context, topologyId, (step, missing) =>
-    exerciseStepStatuses.update(topologyId, { step, missing }),
+    exerciseStepStatuses.update(topologyId, { step, checkFailureReason: missing }),
   );
   let wasFinished = isFinished();
   const unsubscribe = store.subscribe(() => {

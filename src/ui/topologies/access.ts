@@ -49,25 +49,25 @@ export const copyConnectionCodeCommand: CommandHandler = async (baseContext, arg
   const prompt = text('Select a topology for the connection code');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log } = context;
-  const topology = await monitor.query(pickedTopology.id);
+  const topology = await monitor.queryNodesOrThrow(pickedTopology.id);
   const items = CONNECTION_CODE_GENERATORS.map((client) => ({ label: client.name, client }));
   const { client } = await quickPick(items, { placeHolder: t('Select a client library') });
   const { location, endpoint } = await chooseClientLocation(
     topology,
-    buildConnectionInfo(topology, 'host', false).onlyOn,
+    buildConnectionInfo(topology, 'host', false).onlyOnMachine,
   );
   const { code, info } = await generateConnectionCode(context, topology, client, location, endpoint);
   await env.clipboard.writeText(code);
   const certificateButton =
-    location === 'host' && !info.onlyOn
+    location === 'host' && !info.onlyOnMachine
       ? commandButton(t('Set in New Terminals…'), 'redisTopologyLab.runWith', topology.id)
       : commandButton(t('Export CA Certificate…'), 'redisTopologyLab.exportCa', topology.id);
   showInfoNotification(
     log,
     copiedCodeMessage(client, code, info, requiresClientCertificates(topology)),
-    ...(info.password ? [copyPasswordButton(topology.id)] : []),
+    ...(info.requiresPassword ? [copyPasswordButton(topology.id)] : []),
     ...(code.includes(CA_FILE_VARIABLE) ? [certificateButton] : []),
-    { title: t('Open in Editor'), run: () => showDocument(code, client.language) },
+    { title: t('Open in Editor'), run: () => showDocument(code, client.languageId) },
   );
 };
 
@@ -89,7 +89,7 @@ async function chooseClientLocation(
     {
       label: t('In a container'),
       description: sharedNetwork
-        ? t('with {0}', `--network container:${sharedNetwork.holder}`)
+        ? t('with {0}', `--network container:${sharedNetwork.holderName}`)
         : t('on the network {0}', networkName),
       location: 'containers',
     },
@@ -105,7 +105,7 @@ async function chooseClientLocation(
 function copiedCodeMessage(
   client: ConnectionCodeGenerator,
   code: string,
-  { password, onlyOn }: ConnectionInfo,
+  { requiresPassword: password, onlyOnMachine: onlyOn }: ConnectionInfo,
   needsClientCertificate: boolean,
 ): string {
   const usedVariables = [PASSWORD_VARIABLE, CA_FILE_VARIABLE].filter((name) => code.includes(name));
@@ -225,7 +225,7 @@ async function pickNodesWithSamePassword(
 export const chooseClientLocationCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a cluster to choose where its clients run');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'announceable');
-  const topology = await context.monitor.query(pickedTopology.id);
+  const topology = await context.monitor.queryNodesOrThrow(pickedTopology.id);
   const currentLocation = announcedClientLocation(topology);
   const toLocationItem = (location: ClientLocation, label: string, detail: string) => ({
     label,
@@ -275,7 +275,7 @@ async function confirmEndpointChange(
     text('{0} was not created by this extension. All {1} nodes are changed.', name, nodes.length),
   ];
   const lines = announceEndpointCliCommands(location).map((command) => text('{0}', command));
-  await confirmInDialog({ title, remarks, lines }, t('Change'));
+  await confirmInDialog({ title, remarks, stepLines: lines }, t('Change'));
 }
 
 /**
@@ -286,7 +286,7 @@ export const setTerminalVariablesCommand: CommandHandler = async (baseContext, a
   const prompt = text('Select a topology for new terminals');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log, terminalEnvironment, storageFolder } = context;
-  const topology = await monitor.query(pickedTopology.id);
+  const topology = await monitor.queryNodesOrThrow(pickedTopology.id);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = buildConnectionInfo(topology, 'host', password !== undefined);
   await assertReachableFromThisMachine(monitor, topology, info);

@@ -85,22 +85,23 @@ export async function confirmAndApplyChange(
       return offerToCreateCopy(context, topology, request, error.differences, fileUriHash);
     throw error;
   }
-  if (!proposal.changes && proposal.differences.some(isPortDifference))
+  if (!proposal.hasChanges && proposal.differences.some(isPortDifference))
     return offerToCreateCopy(context, topology, request, proposal.differences, fileUriHash);
-  const file = fileUriHash === undefined && proposal.changes ? await findTopologyFile(topology) : undefined;
+  const file =
+    fileUriHash === undefined && proposal.hasChanges ? await findTopologyFile(topology) : undefined;
   const remarksOnFile = file ? [] : fileRemarks(topology, fileUriHash);
-  if (proposal.changes)
+  if (proposal.hasChanges)
     await confirmInDialog(
       {
         ...proposal,
         remarks: [...remarksOnFile, ...proposal.remarks],
-        brief: [...remarksOnFile, ...proposal.brief],
+        disruptionSummary: [...remarksOnFile, ...proposal.disruptionSummary],
       },
       t('Apply'),
     );
   const startedAt = monitor.now();
   const applyResult = await runWithProgressAndLossPrompt(context, t('Changing {0}', name), proposal.run);
-  const { summary, programs, backup } = applyResult;
+  const { summary, programImpacts: programs, backupName: backup } = applyResult;
   const backupRemarks = backup === undefined ? [] : [text('The previous data is kept as "{0}".', backup)];
   const remarks = [...applyResult.remarks, ...backupRemarks];
   const changedFields = [
@@ -132,7 +133,8 @@ export async function confirmAndApplyChange(
 }
 
 function fileRemarks(topology: TopologySnapshot, fileUriHash: string | undefined): Text[] {
-  if (fileUriHash === undefined) return topology.file ? [text('The topology file will not be updated.')] : [];
+  if (fileUriHash === undefined)
+    return topology.topologyFileId ? [text('The topology file will not be updated.')] : [];
   const warning = createdFromOtherFileWarning(topology, fileUriHash);
   return warning ? [warning] : [];
 }
@@ -151,7 +153,7 @@ async function offerToCreateCopy(
       text('These changes need a new topology, which can start with a copy of the data.'),
       ...differences.map(describeDifference),
     ],
-    lines: [],
+    stepLines: [],
   };
   await confirmInDialog(question, t('Create a Copy…'));
   const wizardContext = await createWizardContext(context.monitor);
@@ -164,10 +166,14 @@ async function offerToCreateCopy(
     topologyNameStep(wizardContext),
     suggestedSpec,
   );
-  const proposal = await proposeClone(context, source, { wantedSpec: targetSpec, name, mark: fileUriHash });
+  const proposal = await proposeClone(context, source, {
+    wantedSpec: targetSpec,
+    name,
+    topologyFileId: fileUriHash,
+  });
   const progressTitle = t('Creating {0}', name);
   const { id, summary, remarks } = await confirmAndRunProposal(context, proposal, t('Create'), progressTitle);
-  await context.reveal(id);
+  await context.revealInTree(id);
   const buttons = [openDashboardButton(id), ...(targetSpec.auth === 'none' ? [] : [copyPasswordButton(id)])];
   for (const message of [summary, ...remarks]) context.notify(message, { buttons });
 }
@@ -180,7 +186,10 @@ async function askOneStep(title: string, step: PromptStep<WizardDraft>, spec: Sp
 }
 
 /** The file that a topology was created from, or else the only one that has its name; undefined if none is at hand. */
-async function findTopologyFile({ name, file }: TopologySnapshot): Promise<TextDocument | undefined> {
+async function findTopologyFile({
+  name,
+  topologyFileId: file,
+}: TopologySnapshot): Promise<TextDocument | undefined> {
   const openFiles = workspace.textDocuments.map(({ uri }) => uri).filter(({ path }) => isTopologyFile(path));
   const workspaceFiles = await workspace.findFiles(TOPOLOGY_FILE_GLOB, '**/node_modules/**', 100);
   if (file !== undefined) {

@@ -57,7 +57,7 @@ export const backUpCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to back up');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log } = context;
-  const { saved: backups } = await listBackups(await monitor.connect());
+  const { completed: backups } = await listBackups(await monitor.connect());
   const takenNames = backups.map(({ name }) => name);
   const name = await inputBox({
     title: t('Back up the data of {0}', topology.name),
@@ -89,8 +89,8 @@ export const restoreBackupCommand: CommandHandler = async (baseContext, args) =>
     : t('Restore a backup');
   const backup = await pickBackup(monitor, title, backupId);
   const choice = await chooseRestoreMode(monitor, backup, clickedTopology);
-  if (choice.how === 'new') return restoreAsNewTopology(context, backup);
-  const { how: mode, target } = choice;
+  if (choice.mode === 'new') return restoreAsNewTopology(context, backup);
+  const { mode, target } = choice;
   if (mode === 'keys') return compareBackupAndRestoreKeys(context, backup, target.id);
   const proposal = await proposeRestore(
     context,
@@ -108,14 +108,14 @@ export const compareBackupCommand: CommandHandler = async (baseContext, args) =>
   const [clickedId] = args;
   const clickedTopology =
     typeof clickedId === 'string' ? baseContext.monitor.store.get(clickedId) : undefined;
-  const isBackupId = typeof clickedId === 'string' && !baseContext.sessions.sessionOf(clickedId);
+  const isBackupId = typeof clickedId === 'string' && !baseContext.engineSessions.sessionOf(clickedId);
   const backupId = isBackupId ? clickedId : backupIdsInCommandArgs([clickedId])[0];
-  const backupSession = baseContext.sessions.all.find(({ monitor }) =>
+  const backupSession = baseContext.engineSessions.all.find(({ monitor }) =>
     monitor.store.backups.some(({ id }) => id === backupId),
   );
   const context =
     clickedTopology || backupId !== undefined
-      ? baseContext.forEngineHosting(isBackupId ? backupSession?.id : clickedId)
+      ? baseContext.contextForEngineOf(isBackupId ? backupSession?.id : clickedId)
       : await chooseEngine(baseContext, args);
   const { monitor } = context;
   const backup = await pickBackup(monitor, t('Compare with a backup'), backupId);
@@ -154,7 +154,7 @@ async function confirmAndReplaceData(
     notifyResultUnlessVisible(
       context,
       topologyId,
-      (await confirmAndRunProposal(context, proposal, t('Replace'), progressTitle)).what,
+      (await confirmAndRunProposal(context, proposal, t('Replace'), progressTitle)).summary,
     );
   } finally {
     // The previous data may have been kept as a backup.
@@ -173,10 +173,14 @@ async function restoreAsNewTopology(context: CommandContext, backup: Backup): Pr
     validateInput: (input) => validationError(topologyNameProblem(input.trim(), takenNames)),
   });
   const { run } = await proposeRestoreAsNewTopology(context, name.trim(), backup);
-  const { id, what } = await runWithProgressAndLossPrompt(context, t('Creating {0}', name.trim()), run);
+  const { id, summary: what } = await runWithProgressAndLossPrompt(
+    context,
+    t('Creating {0}', name.trim()),
+    run,
+  );
   context.notify(what);
   if (backup.spec?.auth !== 'none') context.notify(newPasswordNote(), { buttons: [copyPasswordButton(id)] });
-  await context.reveal(id);
+  await context.revealInTree(id);
 }
 
 /** Deletes backups, and the remains of interrupted ones. */
@@ -187,7 +191,7 @@ export const deleteBackupsCommand: CommandHandler = async (baseContext, args) =>
   const backupList = await listBackups(engine);
   const backupsToDelete =
     backupIds.length > 0
-      ? backupList.saved.filter(({ id }) => backupIds.includes(id))
+      ? backupList.completed.filter(({ id }) => backupIds.includes(id))
       : await pickBackupsToDelete(engine.name, backupList);
   if (backupsToDelete.length === 0) throw new Cancelled();
   await confirmDeletion(backupsToDelete.map(({ name }) => name));
@@ -201,14 +205,14 @@ function confirmDeletion(names: readonly string[]): Promise<void> {
     rest.length === 0 ? text('Delete the backup "{0}"?', first) : text('Delete {0} backups?', names.length);
   const nameLines = rest.length === 0 ? [] : [text('{0}', joinNames(names))];
   return confirmInDialog(
-    { title, remarks: [...nameLines, text('This cannot be undone.')], lines: [] },
+    { title, remarks: [...nameLines, text('This cannot be undone.')], stepLines: [] },
     t('Delete'),
   );
 }
 
 async function pickBackupsToDelete(
   engineName: string,
-  { saved, unfinished }: BackupList,
+  { completed: saved, unfinished }: BackupList,
 ): Promise<Pick<Backup, 'id' | 'name'>[]> {
   const items = [
     ...backupItems(saved).map((item) => ({ ...item, id: item.backup.id, name: item.backup.name })),
@@ -236,7 +240,7 @@ async function pickBackupsToDelete(
 async function pickBackup(monitor: EngineMonitor, title: string, backupId?: string): Promise<Backup> {
   const engine = await monitor.connect();
   for (;;) {
-    const { saved: backups } = await listBackups(engine);
+    const { completed: backups } = await listBackups(engine);
     const backup = backups.find(({ id }) => id === backupId);
     if (backup) return backup;
     if (backupId !== undefined) throw new Failure(text('This backup no longer exists.'));
@@ -277,7 +281,7 @@ function showBackupPicker(
 }
 
 type RestoreChoice =
-  { readonly how: 'new' } | { readonly how: 'keys' | 'all'; readonly target: TopologySnapshot };
+  { readonly mode: 'new' } | { readonly mode: 'keys' | 'all'; readonly target: TopologySnapshot };
 
 /**
  * Asks where and how to restore a backup. The choices that replace all data come last, so that Enter does not choose
@@ -297,7 +301,7 @@ async function chooseRestoreMode(
   const items: (QuickPickItem & RestoreChoice)[] = targets.map((target) => ({
     label: `$(checklist) ${t('Choose keys to bring back into {0}', target.name)}`,
     description: t('shows what differs; all other keys stay'),
-    how: 'keys',
+    mode: 'keys',
     target,
   }));
   if (backup.spec && !clickedTopology)
@@ -306,13 +310,13 @@ async function chooseRestoreMode(
       description: isSingleShardBackup(backup)
         ? t('with the keys of one shard only')
         : t('with the configuration of the original'),
-      how: 'new',
+      mode: 'new',
     });
   for (const target of targets.filter((one) => canBackupReplaceData(backup, one)))
     items.push({
       label: `$(replace-all) ${t('Replace all data of {0}', target.name)}`,
       description: localize(describeShapeAndRoleCounts(target)),
-      how: 'all',
+      mode: 'all',
       target,
     });
   if (items.length === 0) throw new Failure(text('No topology is available for this command.'));

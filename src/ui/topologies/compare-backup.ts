@@ -61,8 +61,8 @@ export async function compareBackupAndRestoreKeys(
     .filter((one) => one !== 'allMissing')
     .filter(({ kind }) => !restoresAllMissing || kind !== 'onlyInBackup');
   const proposal = await proposeKeyRestore(context, topology, backup, {
-    missing: restoresAllMissing,
-    listed: listedDifferences,
+    onlyMissing: restoresAllMissing,
+    listedKeys: listedDifferences,
   });
   const replacedKeyCount = listedDifferences.filter(({ kind }) => kind !== 'onlyInBackup').length;
   if (replacedKeyCount > 0) {
@@ -74,7 +74,7 @@ export async function compareBackupAndRestoreKeys(
   }
   context.notify(
     (await runWithProgressAndLossPrompt(context, localize(keyRestoreProgressText(topology)), proposal.run))
-      .what,
+      .summary,
   );
 }
 
@@ -132,8 +132,8 @@ function differenceItems(diff: BackupDiff, topologyName: string): DifferenceItem
 
 function keyItem(difference: KeyDifference): DifferenceItem {
   const key = escapeIcons(formatKeyWithDatabase(difference));
-  const backupValue = escapeIcons(localize(describeValuePreview(difference.inBackup)));
-  const currentValue = escapeIcons(localize(describeValuePreview(difference.inTopology)));
+  const backupValue = escapeIcons(localize(describeValuePreview(difference.backupValue)));
+  const currentValue = escapeIcons(localize(describeValuePreview(difference.topologyValue)));
   if (difference.kind === 'onlyInBackup')
     return { label: `$(diff-removed) ${key}`, description: backupValue, restoreTarget: difference };
   if (difference.kind === 'onlyInTopology')

@@ -36,10 +36,10 @@ export const exportTopologyCommand: CommandHandler = async (baseContext, args) =
   }
   const folder = await chooseNewFolderLocation(blueprint.name);
   const canBePrivate = supportsFilePermissions(folder);
-  const withSecrets = blueprint.password && (await askToIncludeSecrets(canBePrivate));
+  const withSecrets = blueprint.requiresPassword && (await askToIncludeSecrets(canBePrivate));
   await writeNewFolderToUri(folder, await createComposeExport(monitor, topology, blueprint, withSecrets));
   const exposesSecrets = !canBePrivate && (withSecrets || blueprint.tls);
-  void notifyExported(folder, blueprint.password && !withSecrets, exposesSecrets);
+  void notifyExported(folder, blueprint.requiresPassword && !withSecrets, exposesSecrets);
 };
 
 const exportFormatItems = (): (QuickPickItem & { format: ExportFormat })[] => [
@@ -100,7 +100,7 @@ async function notifyExported(folder: Uri, passwordMissing: boolean, exposesSecr
 export const saveOrExportCommand: CommandHandler = async (baseContext, args) => {
   const topology = await pickTopologyToRead(baseContext, args, text('Select a topology to export'));
   const { id } = topology;
-  const context = baseContext.forEngineHosting(id);
+  const context = baseContext.contextForEngineOf(id);
   const capabilities = topologyCapabilities(topology);
   const reportItem = {
     label: t('Report'),

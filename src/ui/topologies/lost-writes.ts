@@ -32,10 +32,14 @@ export const showLostWritesCommand: CommandHandler = async (baseContext, [topolo
     t('Reading the lost writes of {0}', pickedTopology.name),
     true,
     async (operation) => {
-      const topology = await context.monitor.query(pickedTopology.id);
+      const topology = await context.monitor.queryNodesOrThrow(pickedTopology.id);
       const entry = (await context.activity.findLosses(topology.id)).find(({ id }) => id === entryId);
       if (entry) return [await listLostWrites(context, entry, operation)];
-      const { lost, atStake } = await listCurrentWriteLosses(context, topology, operation);
+      const { pastLosses: lost, writesAtRisk: atStake } = await listCurrentWriteLosses(
+        context,
+        topology,
+        operation,
+      );
       return [...atStake, ...lost.map(([, list]) => list).reverse()];
     },
   );

@@ -92,7 +92,7 @@ export const rebalanceAfterAddingShard = (
   initialContext: CommandContext,
   { id }: TopologySnapshot,
 ): Promise<void> =>
-  runResumableSlotWork(
+  runResumableSlotOperation(
     initialContext,
     id,
     async (context) => {
@@ -136,7 +136,7 @@ export async function startSlotMoves(
   };
   // Not awaited: `runCommandReportingErrors` reports every failure to the user and never throws.
   void runCommandReportingErrors(context, 'redisTopologyLab.reshard', [topologyId], () =>
-    runResumableSlotWork(context, topologyId, attemptMoves),
+    runResumableSlotOperation(context, topologyId, attemptMoves),
   );
 }
 
@@ -150,11 +150,16 @@ export function offerToMoveSlotsBack(
   completedMoves: readonly SlotMove[],
 ): void {
   void runCommandReportingErrors(context, 'redisTopologyLab.reshard', [topologyId], async () => {
-    const topology = await context.monitor.query(topologyId);
+    const topology = await context.monitor.queryNodesOrThrow(topologyId);
     const moves = planMoveBack(topology, completedMoves);
-    const { lines } = proposeSlotMoves(context, topology, moves, { shownRanges: MAX_SHOWN_RANGES });
+    const { stepLines: lines } = proposeSlotMoves(context, topology, moves, {
+      maxRangesPerLine: MAX_SHOWN_RANGES,
+    });
     const remarks = [text('The slots move with the keys that they contain now.')];
-    await confirmInDialog({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
+    await confirmInDialog(
+      { title: text('Move these slots back?'), remarks, stepLines: lines },
+      t('Move Back'),
+    );
     await startSlotMoves(context, topologyId, moves, undefined);
   });
 }
@@ -186,20 +191,20 @@ async function runMigrationWithProgress(
 
 /**
  * Runs work that moves slots. If it breaks off, Try Again closes the slots that it left open and goes on to its goal.
- * @param work plans from the cluster's current state
+ * @param callback plans from the cluster's current state
  * @param rewordFailure says what is left to do, given what failed
  * @throws Failure, Cancelled
  */
-export function runResumableSlotWork(
+export function runResumableSlotOperation(
   initialContext: CommandContext,
   topologyId: string,
-  work: (context: CommandContext, isRetry: boolean) => Promise<void>,
+  callback: (context: CommandContext, isRetry: boolean) => Promise<void>,
   rewordFailure?: (what: Text) => Text,
 ): Promise<void> {
   const attempt = async (context: CommandContext, isRetry: boolean): Promise<void> => {
     try {
       if (isRetry) await closeOpenSlots(context, topologyId);
-      await work(context, isRetry);
+      await callback(context, isRetry);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const { what, next, cause } = error;

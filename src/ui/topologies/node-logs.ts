@@ -24,7 +24,7 @@ interface NodeLogSource {
     onData: (lines: string) => void,
   ): Promise<void>;
   /** Brings the store up to date. */
-  relist(node: NodeSnapshot): Promise<unknown>;
+  refreshStore(node: NodeSnapshot): Promise<unknown>;
 }
 
 export const engineLogSource = (monitor: EngineMonitor): NodeLogSource => ({
@@ -38,7 +38,7 @@ export const engineLogSource = (monitor: EngineMonitor): NodeLogSource => ({
       onEnd() {},
     });
   },
-  relist: () => monitor.relist(),
+  refreshStore: () => monitor.relistTopologies(),
 });
 
 export const podLogSource = (monitor: AddressMonitor): NodeLogSource => ({
@@ -49,7 +49,7 @@ export const podLogSource = (monitor: AddressMonitor): NodeLogSource => ({
     // A pod's status changes a moment after its container has ended.
     await sleep(POD_STATUS_DELAY_MS);
   },
-  relist: ({ id }) => monitor.queryNodes(id),
+  refreshStore: ({ id }) => monitor.queryNodes(id),
 });
 
 const POD_STATUS_DELAY_MS = 2000;
@@ -128,7 +128,7 @@ export class NodeLogChannels implements Disposable {
     if (controller.signal.aborted) return;
     followedLog.channel.appendLine(t('--- container exited ---'));
     // The list may be out of date: it may still show the container as running, or it may have been restarted already.
-    await this.source.relist(node).catch(debugOnError(this.log, 'list'));
+    await this.source.refreshStore(node).catch(debugOnError(this.log, 'list'));
     followedLog.controller = undefined;
     this.#resumeRestartedNodes();
   }

@@ -32,7 +32,7 @@ export function createNodeActionCommand(action: NodeActionName, prompt: Text): C
       baseContext,
       args,
       prompt,
-      NODE_ACTIONS[action].capability,
+      NODE_ACTIONS[action].requiredCapability,
     );
     await confirmAndRunNodeAction(context, action, chosenNodes);
   };
@@ -55,7 +55,7 @@ export const confirmAndRunNodeAction = (
 export const inspectNodeCommand: CommandHandler = async (baseContext, args) => {
   const { node, topology } = await pickNodeToRead(baseContext, args, text('Select a node to inspect'));
   const { preserveFocus }: { preserveFocus?: unknown } = Object(args[1]);
-  baseContext.openDashboard(topology.id, { inspect: node.id }, preserveFocus === true);
+  baseContext.openDashboard(topology.id, { detailsNodeId: node.id }, preserveFocus === true);
 };
 
 /** Follows a node's log in an output channel. */
@@ -64,8 +64,8 @@ export const showNodeLogsCommand: CommandHandler = async (baseContext, args) => 
   const [id] = args;
   if (
     typeof id === 'string'
-      ? baseContext.sessions.watchedAddressSessionOf(id)
-      : addressMonitorOf(baseContext.sessions)?.podSurveys.length
+      ? baseContext.engineSessions.watchedAddressSessionOf(id)
+      : addressMonitorOf(baseContext.engineSessions)?.podSurveys.length
   )
     return baseContext.followLogs((await pickNodeToRead(baseContext, args, prompt)).node.id);
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'logs');
@@ -78,7 +78,7 @@ export const openConsoleCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a node to type commands on');
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'reachable');
   const [{ node, topology }] = chosenNodes;
-  context.openDashboard(topology.id, { console: node.id });
+  context.openDashboard(topology.id, { consoleNodeId: node.id });
 };
 
 /** Shows redis-cli in a node's container, logged in. A second argument `{ line }` is typed at its prompt. */
@@ -87,7 +87,7 @@ export const openRedisCliCommand: CommandHandler = async (baseContext, args) => 
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'reachable');
   const { monitor, log } = context;
   const [{ node, topology }] = chosenNodes;
-  if (topology.temporary)
+  if (topology.temporaryState)
     await withViewProgress(log, (operation) => makeTopologyPermanent(context, topology, operation));
   const engine = await monitor.connect();
   const login = await cliLoginOf(monitor, topology, node);
@@ -107,10 +107,10 @@ export const copyAddressCommand: CommandHandler = async (baseContext, args) => {
     text('Select a node to copy its address'),
     undefined,
   );
-  const nodeAddresses = chosenNodes.map(({ node, topology }) => reachableAddressOf(node, topology.engine));
+  const nodeAddresses = chosenNodes.map(({ node, topology }) => reachableAddressOf(node, topology.engineId));
   const addresses = nodeAddresses.map(({ address }) => address).join('\n');
   await env.clipboard.writeText(addresses);
-  const [onlyMachine] = nodeAddresses.flatMap(({ onlyOn }) => onlyOn ?? []);
+  const [onlyMachine] = nodeAddresses.flatMap(({ onlyOnMachine: onlyOn }) => onlyOn ?? []);
   const message = t('Copied {0}', nodeAddresses.map(({ address }) => address).join(', '));
   window.setStatusBarMessage(
     onlyMachine ? `${message} ${t('(reachable only from {0})', onlyMachine)}` : message,
@@ -118,11 +118,11 @@ export const copyAddressCommand: CommandHandler = async (baseContext, args) => {
   );
 };
 
-type ReachableAddress = Pick<PublishedAddress, 'address' | 'onlyOn'>;
+type ReachableAddress = Pick<PublishedAddress, 'address' | 'onlyOnMachine'>;
 
 function reachableAddressOf({ container, host, port, name }: NodeSnapshot, engine: string): ReachableAddress {
   const published = findPublishedAddress(engine, container);
-  return published ?? { address: `${container?.ip ?? host ?? name}:${port}`, onlyOn: undefined };
+  return published ?? { address: `${container?.ip ?? host ?? name}:${port}`, onlyOnMachine: undefined };
 }
 
 /** Ignores containers from now on: they are neither shown nor queried. */
@@ -137,7 +137,7 @@ export const ignoreContainerCommand: CommandHandler = async (baseContext, args) 
 
 /** Lists the ignored containers; those that the user unchecks are discovered again. */
 export const showIgnoredContainersCommand: CommandHandler = async () => {
-  const { ignore } = settings.discovery();
+  const { ignorePatterns: ignore } = settings.discovery();
   if (ignore.length === 0)
     throw new Failure(text('No container is ignored'), {
       next: text('Use “Ignore Container” on a discovered node to ignore its container.'),

@@ -25,7 +25,7 @@ export const partitionCommand: CommandHandler = async (baseContext, args) => {
     throw new Failure(text('The selected nodes are in different topologies'), {
       next: text('Select nodes of one topology.'),
     });
-  const topology = await context.monitor.query(id);
+  const topology = await context.monitor.queryNodesOrThrow(id);
   assertActionPossible(topology, 'partition');
   const ids = chosenNodes.map(({ node }) => node.id);
   const proposal = proposePartition(context, topology, ids);
@@ -36,9 +36,9 @@ export const partitionCommand: CommandHandler = async (baseContext, args) => {
 export const healPartitionCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to heal');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'healable');
-  const topology = await context.monitor.query(pickedTopology.id);
+  const topology = await context.monitor.queryNodesOrThrow(pickedTopology.id);
   const proposal = await proposeHeal(context, topology);
-  if (!topology.partition && !topology.unhealed) return context.notify(proposal.title);
+  if (!topology.partition && !topology.unhealedPartition) return context.notify(proposal.title);
   const progressTitle = t('Healing the partition of {0}', topology.name);
   const { summary, remarks } = await confirmAndRunProposal(context, proposal, t('Heal'), progressTitle);
   if (remarks.length === 0) notifyResultUnlessVisible(context, topology.id, summary);

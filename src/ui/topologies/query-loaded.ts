@@ -1,5 +1,5 @@
-import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { GuardedTopologyAction } from '../../core/model/conditions';
+import { isLoadingData } from '../../core/model/poll-results/poll-results';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import type { CommandContext } from '../core/command-context';
@@ -12,7 +12,7 @@ export async function queryAndWaitForDataLoading(
   topologyAction: GuardedTopologyAction,
   exceptNode?: string,
 ): Promise<TopologySnapshot> {
-  const topology = await context.monitor.query(topologyId);
+  const topology = await context.monitor.queryNodesOrThrow(topologyId);
   if (!topology.nodes.some(isLoadingData)) return topology;
   return withNotificationProgress(context.log, topology.name, true, (operation) =>
     waitForLoadedTopology(context, topology, topologyAction, operation, exceptNode),

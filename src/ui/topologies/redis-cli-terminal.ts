@@ -71,7 +71,7 @@ export class RedisCliTerminal implements Pseudoterminal {
   }
 
   prefillPrompt(line: string): void {
-    this.#session.suggest(line);
+    this.#session.prefillLine(line);
   }
 
   handleInput(data: string): void {

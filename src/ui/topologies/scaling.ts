@@ -12,12 +12,12 @@ import { ensureTopologiesListed, topologiesOfAllEngines } from '../../core/monit
 import type { Proposal } from '../../topologies/proposal';
 import type { NodeRemovalPlan } from '../../topologies/scaling/plan-removal';
 import {
-  type AdditionInput,
-  discardAddition,
-  proposeAddition,
+  discardNodeAddition,
+  type NodeAdditionInput,
+  proposeNodeAddition,
   proposeNodeRemovals,
   type RemovalProposal,
-  resumeAddition,
+  resumeNodeAddition,
   type ScalingOutcome,
 } from '../../topologies/scaling/scaling';
 import { planSlotMoves } from '../../topologies/slots/plans/plan-migration';
@@ -33,7 +33,7 @@ import { withNotificationProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, localizeAndJoin, t } from '../core/localize';
 import { getSelectedRowId, isSelectedInTree, sortSelectedFirst } from '../core/tree/selection';
-import { rebalanceAfterAddingShard, runResumableSlotWork } from './migration';
+import { rebalanceAfterAddingShard, runResumableSlotOperation } from './migration';
 import { queryAndWaitForDataLoading } from './query-loaded';
 import { askForReplicaAddition, askForShardAddition } from './wizard/addition';
 
@@ -42,7 +42,7 @@ export const addReplicaCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'replicable');
   const currentTopology = await queryAndWaitForDataLoading(context, topology.id, 'addNodes');
   const proposal = await askForReplicaAddition(currentTopology, args[0] ?? getSelectedRowId(), (addition) =>
-    proposeAddition(context, currentTopology, addition),
+    proposeNodeAddition(context, currentTopology, addition),
   );
   await runAddition(context, currentTopology, proposal);
 };
@@ -107,10 +107,10 @@ export const addShardCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'shardable');
   const topology = await queryAndWaitForDataLoading(context, pickedTopology.id, 'addNodes');
   const { answers, proposal } = await askForShardAddition(topology, (addition) =>
-    proposeAddition(context, topology, addition),
+    proposeNodeAddition(context, topology, addition),
   );
   await runAddition(context, topology, proposal);
-  if (answers.rebalance) await rebalanceAfterAddingShard(context, topology);
+  if (answers.shouldRebalance) await rebalanceAfterAddingShard(context, topology);
 };
 
 /** Finishes an addition that was interrupted because its window closed. */
@@ -118,7 +118,7 @@ export const finishAdditionCommand: CommandHandler = async (baseContext, args) =
   await ensureTopologiesListed(baseContext.monitor);
   const [id] = args;
   const joiningNodes = topologiesOfAllEngines(baseContext.monitor).flatMap(({ topology }) =>
-    (topology.joining ?? []).map((node) => ({ topology, node })),
+    (topology.joiningNodes ?? []).map((node) => ({ topology, node })),
   );
   const [match] =
     typeof id === 'string'
@@ -126,9 +126,9 @@ export const finishAdditionCommand: CommandHandler = async (baseContext, args) =
       : sortSelectedFirst(joiningNodes, ({ node }) => isSelectedInTree(node.id));
   if (!match) throw new Failure(text('There are no partly added nodes.'));
   const { topology, node } = match;
-  const context = baseContext.forEngineHosting(node.id);
+  const context = baseContext.contextForEngineOf(node.id);
   const remarks = await withNotificationProgress(context.log, t('Adding {0}', node.name), true, (operation) =>
-    resumeAddition(context, topology, node, operation),
+    resumeNodeAddition(context, topology, node, operation),
   );
   for (const remark of remarks) context.notify(remark, { severity: 'warning' });
 };
@@ -163,7 +163,7 @@ export const removeNodeCommand: CommandHandler = async (baseContext, args) => {
 export const removeShardCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a cluster to remove a shard from');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'shardable');
-  const currentTopology = await context.monitor.query(topology.id);
+  const currentTopology = await context.monitor.queryNodesOrThrow(topology.id);
   const items = topologyStructure(currentTopology).shards.flatMap(({ master, replicas }) =>
     master
       ? {
@@ -180,7 +180,9 @@ export const removeShardCommand: CommandHandler = async (baseContext, args) => {
     { placeHolder: t('Select the master of the shard to remove') },
   );
   const proposals = proposeNodeRemovals(context, currentTopology, master.name, undefined);
-  const shardRemoval = proposals.find(({ plan }) => plan.way === 'together' || plan.way === 'leave');
+  const shardRemoval = proposals.find(
+    ({ plan }) => plan.strategy === 'together' || plan.strategy === 'leave',
+  );
   if (!shardRemoval) {
     // Only a failover is possible, so the slots cannot move.
     const drainPlan = planSlotMoves(currentTopology, { kind: 'drain', from: master.id, includeEmpty: false });
@@ -208,19 +210,19 @@ async function runRemoval(
   };
   if (proposal.plan.slotMoves.length === 0) return run();
   // What is deleted may differ by then, so the user is asked again.
-  await runResumableSlotWork(context, id, async (attemptContext, isRetry) =>
+  await runResumableSlotOperation(context, id, async (attemptContext, isRetry) =>
     isRetry ? removeNodeCommand(attemptContext, [node.id]) : run(),
   );
 }
 
 function removalLabel(plan: NodeRemovalPlan): string {
-  switch (plan.way) {
+  switch (plan.strategy) {
     case 'failover':
       return t('Fail over to {0}', plan.successor?.name ?? '');
     case 'repoint':
       return t('Drain it, and attach its replicas to other masters');
     case 'together':
-      return plan.leavers.length > 1 ? t('Drain it, and remove its replicas too') : t('Drain it');
+      return plan.nodesToRemove.length > 1 ? t('Drain it, and remove its replicas too') : t('Drain it');
     case 'leave':
       return t('Remove it');
   }
@@ -238,24 +240,24 @@ async function removeUnfinishedAddition(
   topology: TopologySnapshot,
   node: JoiningNode,
 ): Promise<void> {
-  const nodesOfAddition = (topology.joining ?? []).filter((n) => n.addition === node.addition);
+  const nodesOfAddition = (topology.joiningNodes ?? []).filter((n) => n.additionId === node.additionId);
   const names = joinNames(nodesOfAddition.map((n) => n.name));
   const remark = text(
     'Adding to {0} was never finished. The containers and volumes that were created for it will be removed.',
     topology.name,
   );
-  await confirmInDialog({ title: text('Remove {0}?', names), remarks: [remark], lines: [] }, t('Remove'));
+  await confirmInDialog({ title: text('Remove {0}?', names), remarks: [remark], stepLines: [] }, t('Remove'));
   await withNotificationProgress(context.log, t('Removing {0}', names), false, (operation) =>
-    discardAddition(context, topology, node.addition, operation),
+    discardNodeAddition(context, topology, node.additionId, operation),
   );
 }
 
 async function confirmAndAdd(
   context: CommandContext,
   topology: TopologySnapshot,
-  addition: AdditionInput,
+  addition: NodeAdditionInput,
 ): Promise<void> {
-  const proposal = await proposeAddition(context, topology, addition);
+  const proposal = await proposeNodeAddition(context, topology, addition);
   await confirmInDialog(proposal, t('Add'));
   await runAddition(context, topology, proposal);
 }

@@ -64,7 +64,7 @@ const folderOf = (scope: WorkspaceFolder | TaskScope) =>
 const TASK_ACTIONS: readonly TopologyTaskDefinition['action'][] = ['up', 'down', 'wait-ready'];
 
 /** Shows a task's steps and outcome. Closing the terminal cancels the task. */
-function createTaskTerminal(work: (operation: OperationContext) => Promise<void>): Pseudoterminal {
+function createTaskTerminal(callback: (operation: OperationContext) => Promise<void>): Pseudoterminal {
   const abortController = new AbortController();
   const writeEmitter = new EventEmitter<string>();
   const closeEmitter = new EventEmitter<number>();
@@ -72,7 +72,10 @@ function createTaskTerminal(work: (operation: OperationContext) => Promise<void>
   const run = async (): Promise<void> => {
     let exitCode = 0;
     try {
-      await work({ signal: abortController.signal, step: (message) => writeLine(localize(message)) });
+      await callback({
+        signal: abortController.signal,
+        reportStep: (message) => writeLine(localize(message)),
+      });
       writeLine(t('Done.'));
     } catch (error) {
       exitCode = 1;

@@ -52,7 +52,7 @@ async function createFromDraft(context: CommandContext, draft: WizardDraft): Pro
       });
     },
   );
-  context.reveal(id).catch(warnOnError(log, 'after creation'));
+  context.revealInTree(id).catch(warnOnError(log, 'after creation'));
   const buttons = [openDashboardButton(id), ...(spec.auth === 'none' ? [] : [copyPasswordButton(id)])];
   context.notify(text('{0} is ready.', spec.name), { buttons });
 }
@@ -76,7 +76,7 @@ export const removeTopologyCommand: CommandHandler = async (baseContext, args) =
     {
       ...proposal,
       remarks: [...proposal.remarks, ...backupRemarks],
-      brief: [...(proposal.brief ?? []), ...backupRemarks],
+      disruptionSummary: [...(proposal.disruptionSummary ?? []), ...backupRemarks],
     },
     t('Remove'),
   );
@@ -85,13 +85,13 @@ export const removeTopologyCommand: CommandHandler = async (baseContext, args) =
 
 /** A topology's backups belong to the engine and must be deleted separately. */
 async function keptBackupRemarks(monitor: EngineMonitor, topologyId: string): Promise<Text[]> {
-  const { saved: backups } = await listBackups(await monitor.connect());
+  const { completed: backups } = await listBackups(await monitor.connect());
   const names = backups.filter(({ topology }) => topology.id === topologyId).map(({ name }) => name);
   return names.length === 0 ? [] : [text('Its backups are kept: {0}', joinNames(names))];
 }
 
 /** Lists and queries everything on all engines again. Reconnects to those that were lost. */
-export const refreshAllEnginesCommand: CommandHandler = ({ log, sessions }) =>
+export const refreshAllEnginesCommand: CommandHandler = ({ log, engineSessions: sessions }) =>
   withViewProgress(log, async () => {
     await Promise.all([
       sessions.watchedAddressSession?.monitor.refresh(),
@@ -106,7 +106,7 @@ export const refreshEngineCommand: CommandHandler = ({ monitor, log }) =>
   withViewProgress(log, () => refreshOrReconnect(monitor));
 
 const refreshOrReconnect = (monitor: EngineMonitor) =>
-  monitor.store.engine.kind === 'ready' ? monitor.refresh() : monitor.reconnect();
+  monitor.store.engineStatus.kind === 'ready' ? monitor.refresh() : monitor.reconnect();
 
 /** Starts all stopped nodes of a topology, and rebuilds those that were removed. */
 export const startAllNodesCommand: CommandHandler = async (baseContext, args) => {

@@ -58,7 +58,7 @@ import { confirmAndApplyChange } from './apply';
 /** A topology file: its spec, and the hash of its URI, which its topologies carry in their labels. */
 interface TopologyFile extends ParsedTopologyFile {
   readonly uri: Uri;
-  readonly mark: string;
+  readonly fileUriHash: string;
   readonly seed: SeedData | undefined;
 }
 
@@ -78,7 +78,7 @@ async function readTopologyFile(uri: Uri): Promise<TopologyFile> {
   return {
     ...parsed,
     uri,
-    mark: hashFileUri(document.uri),
+    fileUriHash: hashFileUri(document.uri),
     seed: seedDataFromFields(parsed.fields, uri.fsPath),
   };
 }
@@ -141,7 +141,7 @@ async function confirmCreation(context: CommandContext, file: TopologyFile): Pro
  */
 export async function confirmCreationFromFile(
   context: CommandContext,
-  { spec, mark: fileUriHash, seed }: Pick<TopologyFile, 'spec' | 'mark' | 'seed'>,
+  { spec, fileUriHash, seed }: Pick<TopologyFile, 'spec' | 'fileUriHash' | 'seed'>,
   title: Text,
 ): Promise<void> {
   const { workspaceState } = context;
@@ -151,20 +151,23 @@ export async function confirmCreationFromFile(
   const riskyLines = [(await withImageForSeed(spec, seed)).image, ...spec.extraConfig].map((line) =>
     text('{0}', line),
   );
-  await confirmInDialog({ ...proposal, title, brief: [...proposal.remarks, ...riskyLines] }, t('Create'));
+  await confirmInDialog(
+    { ...proposal, title, disruptionSummary: [...proposal.remarks, ...riskyLines] },
+    t('Create'),
+  );
   await workspaceState.update(consentKey(fileUriHash), consentFingerprint(spec, seed));
 }
 
 /** The topology of a file, if it exists, and the context for its engine. */
-async function findTopologyOfFile(baseContext: CommandContext, { spec, mark: fileUriHash }: TopologyFile) {
-  const { topology, on: engineMonitor } = await findTopologyForFile(
-    baseContext.sessions,
+async function findTopologyOfFile(baseContext: CommandContext, { spec, fileUriHash }: TopologyFile) {
+  const { topology, monitor: engineMonitor } = await findTopologyForFile(
+    baseContext.engineSessions,
     spec.name,
     fileUriHash,
   );
   return {
-    context: baseContext.forEngineHosting(
-      baseContext.sessions.all.find(({ monitor }) => monitor === engineMonitor)?.id,
+    context: baseContext.contextForEngineOf(
+      baseContext.engineSessions.all.find(({ monitor }) => monitor === engineMonitor)?.id,
     ),
     topology,
   };
@@ -230,7 +233,7 @@ export async function runTopologyFileTask(
   }
   const { context, topology } = await findTopologyOfFile(baseContext, file);
   if (action === 'down') {
-    if (topology) await stopOrRemoveTopology(context, topology, file.mark, keepData, operation);
+    if (topology) await stopOrRemoveTopology(context, topology, file.fileUriHash, keepData, operation);
   } else {
     if (!topology) throw new Failure(text('There is no topology {0} yet', file.spec.name));
     await waitUntilTopologyReady(context, topology, operation);
@@ -260,7 +263,7 @@ async function stopOrRemoveTopology(
   keepData: boolean,
   operation: OperationContext,
 ): Promise<void> {
-  const { name, nodes, file } = topology;
+  const { name, nodes, topologyFileId: file } = topology;
   const chosenNodes = nodes.map((node) => ({ node, topology }));
   const proposal = keepData
     ? await proposeActionOnNodes(context, 'stop', chosenNodes)
@@ -277,7 +280,7 @@ async function stopOrRemoveTopology(
 /** Creates the topology of a file, or starts it if it exists, and waits until it is ready. */
 export const upFromFileCommand: CommandHandler = async (context, args) => {
   assertWorkspaceTrusted(NOT_TRUSTED_MESSAGE);
-  await context.reveal(await bringUpTopologyOfFile(context, await resolveTopologyFile(args)));
+  await context.revealInTree(await bringUpTopologyOfFile(context, await resolveTopologyFile(args)));
 };
 
 /** Starting a topology never changes it, but must not let an edit of its file go unnoticed. */
@@ -289,7 +292,7 @@ async function notifyOfDifferences(
 ): Promise<void> {
   const difference = await describeFileDifferences(context, id, fields);
   if (!difference) return;
-  taskOperation?.step(
+  taskOperation?.reportStep(
     text('{0} To change the topology, open the file and click Apply above its first line.', difference),
   );
   const buttons = [
@@ -314,7 +317,7 @@ export const applyFileCommand: CommandHandler = async (baseContext, args) => {
   assertWorkspaceTrusted(NOT_TRUSTED_MESSAGE);
   const file = await resolveTopologyFile(args);
   const { context, topology } = await queryTopologyOfFile(baseContext, file);
-  await confirmAndApplyChange(context, topology.id, applyRequestForFile(file.fields), file.mark);
+  await confirmAndApplyChange(context, topology.id, applyRequestForFile(file.fields), file.fileUriHash);
 };
 
 /** Saves a topology's current state as a file that recreates it. */
@@ -322,7 +325,7 @@ export const saveAsFileCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to save as a file');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, workspaceState } = context;
-  const topology = await monitor.query(pickedTopology.id);
+  const topology = await monitor.queryNodesOrThrow(pickedTopology.id);
   const uri = await chooseFileToSave(`${topology.name}${TOPOLOGY_FILE_SUFFIX}`, {
     // File dialogs do not treat an extension with a dot in it as present, and would append it a second time.
     filters: { [t('Topology file')]: ['json'] },

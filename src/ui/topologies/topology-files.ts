@@ -101,7 +101,7 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     const topology = topologyOfFile(this.#sessions, name, hashFileUri(uri))?.topology;
     if (!topology) return [codeLens(t('Create'), 'redisTopologyLab.upFromFile', uri)];
     const capabilities = new Set(topologyCapabilities(topology));
-    const { id, state, missing } = topology;
+    const { id, state, missingParts: missing } = topology;
     const lenses = [
       capabilities.has('finishable') && codeLens(t('Finish Creating'), 'redisTopologyLab.finishTopology', id),
       (state === 'complete' || missing !== undefined) &&
@@ -144,7 +144,7 @@ function reportFileProblems(): Disposable {
     if (document.isClosed) return;
     const format = isExercise ? EXERCISE_FILE_FORMAT : TOPOLOGY_FILE_FORMAT;
     const diagnostics = findProblemsInJsonFile(document.getText(), uri.path, format).map(
-      ({ offset, length, what }) => {
+      ({ offset, length, message: what }) => {
         const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
         return new Diagnostic(range, localize(what));
       },

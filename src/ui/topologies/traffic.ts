@@ -29,10 +29,11 @@ export const startTrafficCommand: CommandHandler = async (baseContext, args) => 
 /** Asks for a rate and a pattern, and starts, changes or removes the sample traffic. */
 export const chooseTrafficCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'verifiable');
-  const { nodes } = await context.monitor.query(topology.id);
+  const { nodes } = await context.monitor.queryNodesOrThrow(topology.id);
   const rate = await chooseRate(
     nodes.some(
-      ({ answer }) => answer.kind === 'data' && (answer.server.sampleTraffic || answer.server.hasSampleData),
+      ({ pollResult }) =>
+        pollResult.kind === 'data' && (pollResult.server.sampleTraffic || pollResult.server.hasSampleData),
     ),
   );
   if (rate === 'remove') return removeTrafficCommand(context, [topology.id]);
@@ -80,7 +81,7 @@ async function startTraffic(
 ): Promise<void> {
   const proposal = proposeTraffic(context, topology, trafficOptions);
   if (topology.origin === 'discovered') await confirmInDialog(proposal, t('Start'));
-  const { ended } = await runWithProgressAndLossPrompt(context, topology.name, proposal.run);
+  const { whenEnded: ended } = await runWithProgressAndLossPrompt(context, topology.name, proposal.run);
   const warn = (message: string): void => {
     context.log.warn(`sample traffic on ${topology.name}: ${message}`);
     void window.showWarningMessage(t('{0}: {1}', topology.name, message));

@@ -8,7 +8,7 @@ const lastAttemptAt = new Map<string, number>();
 const RETRY_INTERVAL_MS = 30_000;
 
 /** Undoes the temporary changes of interrupted operations, and tells the user. @throws Failure */
-export async function undoAllLeftChanges(
+export async function undoAllLeftoverChanges(
   context: Pick<CommandContext, 'locks' | 'monitor' | 'notify'>,
 ): Promise<void> {
   const { locks, monitor } = context;

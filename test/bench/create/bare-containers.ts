@@ -1,6 +1,6 @@
 import type Dockerode from 'dockerode';
 import { packTarFiles } from '../../../src/core/docker/files/tar';
-import { settleAll } from '../../../src/topologies/nodes/wait';
+import { awaitAllThenThrow } from '../../../src/topologies/nodes/wait';
 import { uniqueName } from '../../lab/run-record';
 
 /** What our containers have, and bare ones do not. */
@@ -78,10 +78,10 @@ export async function bareContainers(
     await holderUp;
     await container.start();
   };
-  await settleAll(range(6).map(launch));
+  await awaitAllThenThrow(range(6).map(launch));
   const started = performance.now();
 
-  await settleAll(containers.map((one) => one.remove({ force: true, v: true })));
+  await awaitAllThenThrow(containers.map((one) => one.remove({ force: true, v: true })));
   await Promise.all([
     own?.remove(),
     ...range(volumes ? 6 : 0).map((i) => docker.getVolume(`${name}-${i}`).remove()),

@@ -49,9 +49,9 @@ async function membersOf(engine: Engine, name: string, connections: NodeConnecti
       const { facts } = r;
       const port = facts.publishedPort ?? 0;
       const connection = new NodeConnection({
-        key: facts.id,
+        routesKey: facts.id,
         name: facts.name,
-        published: { host: '127.0.0.1', port },
+        publishedAddress: { host: '127.0.0.1', port },
       });
       connections.push(connection);
       return {

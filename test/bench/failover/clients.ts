@@ -36,7 +36,7 @@ export function clientFor(topology: TopologySnapshot, login: Access | string | u
 
 const ports = (topology: TopologySnapshot, sentinels: boolean) =>
   topology.nodes
-    .filter((n) => (n.intended === 'sentinel') === sentinels)
+    .filter((n) => (n.intendedRole === 'sentinel') === sentinels)
     .map((n) => n.container?.publishedPort ?? n.port);
 
 /** Knows all addresses and writes to the one that says it is master (ROLE). */

@@ -9,7 +9,7 @@ export async function lost(writer: Writer, master: NodeConnection): Promise<numb
   for (let from = 0; from < writer.acknowledged; from += AT_A_TIME) {
     const count = Math.min(AT_A_TIME, writer.acknowledged - from);
     const keys = Array.from({ length: count }, (_, i) => writer.key(from + i));
-    const found = await master.batch(
+    const found = await master.runAllSettled(
       keys.map((key) => ['GET', key]),
       20_000,
     );

@@ -7,11 +7,11 @@ async function main(): Promise<void> {
   process.on('disconnect', () => process.exit());
   const { monitor } = new Fixture();
   await monitor.connect();
-  await monitor.relist();
+  await monitor.relistTopologies();
   const observed = await underWrite(monitor, process.argv[2] ?? '', 500, async (master) => {
     process.send?.(master.id);
     await once(process, 'message');
-    await monitor.relist();
+    await monitor.relistTopologies();
   });
   process.send?.(observed);
 }

@@ -6,7 +6,7 @@ import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import { MonitoringSession } from '../../../src/core/sessions/engine-sessions';
 import { AddressMonitor } from '../../../src/diagnosis/watch/address-monitor';
 import { surveyServersByAddress } from '../../../src/diagnosis/watch/watch-address';
-import { findPods } from '../../../src/diagnosis/watch/watch-pods';
+import { surveyPodServers } from '../../../src/diagnosis/watch/watch-pods';
 import { FEATURES } from '../../../src/features';
 
 const [, , what] = process.argv;
@@ -14,7 +14,7 @@ const { monitor } = new MonitoringSession(
   { monitor: new AddressMonitor({ log: silentLog }), intervalMs: () => 1000 },
   FEATURES,
 );
-const operation = { signal: NEVER_ABORTED, step() {} };
+const operation = { signal: NEVER_ABORTED, reportStep() {} };
 
 void (
   isUrl(what)
@@ -22,11 +22,11 @@ void (
         { monitor, operation },
         { entry: { ...parseServerUrl(what).url, allowed: [] }, logins: [] },
       )
-    : findPods({ monitor, operation }, { namespace: what })
+    : surveyPodServers({ monitor, operation }, { namespace: what })
 ).then((survey) => {
   monitor.watch(survey);
   monitor.setViewing('tree', 'all');
-  if (survey.routes.filter(({ answer }) => answer.kind === 'data').length !== 6)
+  if (survey.polledAddresses.filter(({ pollResult }) => pollResult.kind === 'data').length !== 6)
     throw new Error('not six servers');
   process.send?.('watching');
 });

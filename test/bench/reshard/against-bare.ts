@@ -35,7 +35,7 @@ export async function againstBare(cluster: BenchCluster, say: Say): Promise<Benc
 
 async function bare({ monitor, now }: BenchCluster, move: SlotMove): Promise<number> {
   const target = (await now()).nodes.find((n) => n.id === move.to);
-  const id = target?.answer.kind === 'data' ? target.answer.cluster?.myId : undefined;
+  const id = target?.pollResult.kind === 'data' ? target.pollResult.cluster?.myId : undefined;
   const source = await monitor.connectionTo(move.from);
   const jobs = async () =>
     parseAtomicMigrationJobs(await source.run(['CLUSTER', 'GETSLOTMIGRATIONS']), 'EXPORT');
@@ -45,8 +45,8 @@ async function bare({ monitor, now }: BenchCluster, move: SlotMove): Promise<num
   await source.run(['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...ranges, 'NODE', id ?? '']);
   while (performance.now() - began < WITHIN_MS) {
     const job = (await jobs()).find((j) => !before.has(j.name));
-    if (job?.how.state === 'done') return performance.now() - began;
-    if (job && job.how.state !== 'running') throw new Error(JSON.stringify(job));
+    if (job?.status.state === 'done') return performance.now() - began;
+    if (job && job.status.state !== 'running') throw new Error(JSON.stringify(job));
     await sleep(5);
   }
   throw new Error('the server did not finish');

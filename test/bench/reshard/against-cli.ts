@@ -46,7 +46,8 @@ export async function againstCli(cluster: BenchCluster, say: Say): Promise<Bench
 /** @returns how long redis-cli took in a node's own container, ms */
 async function reshard({ ends }: BenchCluster, options: readonly string[]): Promise<number> {
   const [from, to] = await ends();
-  const id = (n: typeof from) => (n.answer.kind === 'data' ? n.answer.cluster?.myId : undefined) ?? '';
+  const id = (n: typeof from) =>
+    (n.pollResult.kind === 'data' ? n.pollResult.cluster?.myId : undefined) ?? '';
   const began = performance.now();
   await exec(
     'docker',

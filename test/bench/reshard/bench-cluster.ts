@@ -23,7 +23,7 @@ import { uniqueName } from '../../lab/run-record';
 export const SLOTS = 4096;
 /** Servers tell their rates as the mean of so long. ms */
 const RATES_MS = 2000;
-const work: OperationContext = { signal: new AbortController().signal, step() {} };
+const work: OperationContext = { signal: new AbortController().signal, reportStep() {} };
 
 /** A cluster 3+3, filled, between two of whose masters slots go to and fro. */
 export interface BenchCluster {

@@ -3,13 +3,13 @@ import { MigrationRegistry } from '../../../src/core/activity/running-migrations
 import { resolveEngineEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
-import { createMonitor } from '../../../src/features';
+import { createEngineMonitor } from '../../../src/features';
 import { moveSlots } from '../../../src/topologies/slots/move-slots';
 
 /** A mover that will be killed: moves the slots given as its second argument, and says when the first have moved. */
 async function main(): Promise<void> {
   const [id = '', moves = '[]'] = process.argv.slice(2);
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
@@ -17,7 +17,7 @@ async function main(): Promise<void> {
   const migrations = new MigrationRegistry();
   // Not at the first step: on a busy machine, the preparations take so long that most kills would hit them.
   migrations.onChange(() => migrations.progressOf(id)?.slotsDone && process.stdout.write('moving\n'));
-  const work = { signal: new AbortController().signal, step() {} };
+  const work = { signal: new AbortController().signal, reportStep() {} };
   await moveSlots({ monitor, operation: work }, migrations, id, JSON.parse(moves) as SlotMove[], {
     method: 'keyByKey',
   });

@@ -14,7 +14,7 @@ import { missing } from '../../fixtures/slot-data';
 import { randomNumbers } from '../../lab/random';
 import type { Say } from '../../lab/say';
 
-const work = { signal: new AbortController().signal, step() {} };
+const work = { signal: new AbortController().signal, reportStep() {} };
 
 export interface KillRounds {
   readonly rounds: number;

@@ -132,7 +132,7 @@ export async function lost(
       const slot = keySlot(key);
       return owned.some(([a, b]) => a <= slot && slot <= b);
     });
-    const found = await (await monitor.connectionTo(master.id)).batch(
+    const found = await (await monitor.connectionTo(master.id)).runAllSettled(
       mine.map(([key]) => ['GET', key]),
       20_000,
     );

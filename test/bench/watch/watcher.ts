@@ -5,7 +5,7 @@ import { resolveEngineEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';
 import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
-import { createMonitor } from '../../../src/features';
+import { createEngineMonitor } from '../../../src/features';
 import { DashboardMessageFeed } from '../../../src/ui/dashboard/page-feed';
 import { NO_RECORDS } from '../../fixtures/offline/no-records';
 
@@ -31,14 +31,19 @@ export interface Cost {
  * keeps history and activity, and makes the page's messages. It measures itself.
  */
 async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promise<Cost> {
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ setting: engine, env: process.env, home: homedir() }),
     log: silentLog,
   });
   const history = new ReplicationHistory(monitor.store, monitor.now);
   const activity = new ActivityLogs(monitor);
   const findings = new Diagnostics(monitor, () => false);
-  const feed = new DashboardMessageFeed(() => ({}), { ...NO_RECORDS, history, activity, findings });
+  const feed = new DashboardMessageFeed(() => ({}), {
+    ...NO_RECORDS,
+    history,
+    activity,
+    diagnoser: findings,
+  });
   let bytes = 0;
   let engineEvents = 0;
   monitor.onEvent(() => engineEvents++);
@@ -46,8 +51,8 @@ async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promis
     const topology = monitor.store.get(topologyId);
     const seen = {
       topology,
-      areContainersListed: monitor.store.listed,
-      engine: monitor.store.engine,
+      areContainersListed: monitor.store.hasBeenListed,
+      engineStatus: monitor.store.engineStatus,
       now: monitor.now(),
     };
     for (const message of feed.nextMessages(seen)) bytes += JSON.stringify(message).length;
@@ -65,7 +70,7 @@ async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promis
   await monitor.connect();
   monitor.setViewing('bench', topologyId);
   // Connecting to a hundred nodes through their engines takes a while, and happens only once.
-  while (monitor.store.get(topologyId)?.nodes.some(({ answer }) => answer.kind === 'pending') ?? true)
+  while (monitor.store.get(topologyId)?.nodes.some(({ pollResult }) => pollResult.kind === 'pending') ?? true)
     await sleep(200);
   await sleep(settleMs);
   bytes = 0;

@@ -19,7 +19,7 @@ test('a file removes what was created from it, and nothing else of the same name
   const [own = '', other = ''] = ['own', 'other'].map((name) => join(folder, `${name}.redis-topology.json`));
   for (const file of [own, other]) writeFileSync(file, formatTopologyFile(spec));
   const listed = async () => {
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     return fixture.monitor.store.topologies.filter(({ name }) => name === spec.name);
   };
   const expectRefusal = async (file: string): Promise<void> => {

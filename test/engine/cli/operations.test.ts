@@ -127,7 +127,7 @@ test('a drill that is not as expected fails the job, with reports that say why',
   // The editor shows it, too.
   const { activity } = createHeadlessApplication(fixture.monitor, 'a window', '1.1.0');
   fixture.monitor.setViewing('dashboard', shop.id);
-  await expect.poll(() => activity.latest(shop.id, 50).filter((entry) => entry.drill)).toHaveLength(1);
+  await expect.poll(() => activity.latestEntries(shop.id, 50).filter((entry) => entry.drill)).toHaveLength(1);
 
   const { comparison } = await json('drill', 'replica', '--fault', 'restart', '--compare');
   expect(comparison).toMatch(/kill.*restart/is);

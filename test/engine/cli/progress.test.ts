@@ -65,9 +65,9 @@ test('restart says that a server is slow to load its data', { tags: ['release'] 
 test('a start can be canceled while it checks whether a silent node has exited', async () => {
   const { id, nodes } = await create('replication', 'redis:8.0', { replicas: 0 });
   const app = createHeadlessApplication(fixture.monitor, 'here', 'next');
-  onTestFinished(() => app.sessions.dispose());
+  onTestFinished(() => app.engineSessions.dispose());
   await docker('kill', '-s', 'STOP', ...nodes.map((node) => requireContainer(node).name));
-  const silent = await fixture.monitor.query(id);
+  const silent = await fixture.monitor.queryNodesOrThrow(id);
   await expect(proposeNodeAction(app, silent, 'start', [], AbortSignal.abort())).rejects.toThrow(Cancelled);
 });
 

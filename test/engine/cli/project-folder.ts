@@ -30,7 +30,7 @@ export class ProjectFolder {
   }
 
   async look(name: string): Promise<TopologySnapshot> {
-    await this.fixture.monitor.relist();
+    await this.fixture.monitor.relistTopologies();
     const topology = findCreatedTopology(this.fixture.monitor, name);
     if (!topology) throw new Error(`no topology ${name}`);
     this.fixture.adopt(topology.id);

@@ -6,7 +6,7 @@ import { Cluster, Redis } from 'ioredis';
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
-import { readReuseOffers, writeReuseOffer } from '../../../src/core/docker/records/reuse-offers';
+import { readIdleMarkers, writeIdleMarker } from '../../../src/core/docker/records/idle-markers';
 import { removeVolume } from '../../../src/core/docker/volumes/volumes';
 import { removeTopologyResources } from '../../../src/topologies/removal/remove-topology';
 import { cli, startWithInput, succeed } from '../../fixtures/command-line';
@@ -196,9 +196,9 @@ test('any run removes an unused topology whose time is up, or whose port it need
   const [run, engine] = [runsOf(), await fixture.engine()];
   const [old, inTheWay, other] = [await run(), await run(), await run()];
   for (const redis of [old, inTheWay, other]) await redis.remove();
-  for (const offer of (await readReuseOffers(engine)).filter(({ name }) => name === old.name)) {
+  for (const offer of (await readIdleMarkers(engine)).filter(({ name }) => name === old.name)) {
     await removeVolume(engine, offer.volume);
-    await writeReuseOffer(engine, { ...offer, until: Date.now() });
+    await writeIdleMarker(engine, { ...offer, expiresAt: Date.now() });
   }
   await run({ reuse: false, firstPort: Number(inTheWay.env.REDIS_PORT) });
   // The run of another test may be the one that removes it.

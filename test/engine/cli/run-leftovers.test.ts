@@ -1,8 +1,8 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ASSISTANT_TOOLS } from '../../../src/api/tools';
 import { removeContainer } from '../../../src/core/docker/containers/containers';
-import { writeReuseOffer } from '../../../src/core/docker/records/reuse-offers';
-import { readLeasePins } from '../../../src/core/docker/records/run-pins';
+import { writeIdleMarker } from '../../../src/core/docker/records/idle-markers';
+import { readRunMarkerContainers } from '../../../src/core/docker/records/run-pins';
 import {
   listLeaseVolumes,
   listTopologyVolumes,
@@ -39,30 +39,34 @@ async function expectRemoved(id: string): Promise<void> {
 }
 
 async function stateOf(id: string): Promise<TemporaryTopologyState | undefined> {
-  await fixture.monitor.relist();
-  return fixture.get(id).temporary;
+  await fixture.monitor.relistTopologies();
+  return fixture.get(id).temporaryState;
 }
 
 async function startRun() {
-  const temporary = await createTemporaryTopology(app, { spec: await single(), ports: {} }, work());
+  const temporary = await createTemporaryTopology(
+    app,
+    { spec: await single(), portRequirements: {} },
+    work(),
+  );
   onTestFinished(async () => removeTopologyResources(await fixture.engine(), temporary.id));
   return temporary;
 }
 
 async function offer({ id, name }: TopologySnapshot): Promise<void> {
-  const digests = { image: 'image', request: 'request', setup: 'setup' };
-  await writeReuseOffer(await fixture.engine(), {
+  const digests = { imageId: 'image', requestHash: 'request', initialConfigHash: 'setup' };
+  await writeIdleMarker(await fixture.engine(), {
     topology: id,
     name,
     ...digests,
-    until: Date.now() + 3_600_000,
+    expiresAt: Date.now() + 3_600_000,
   });
 }
 
 /** What `docker volume prune --all` does to one topology. */
 async function pruneVolumes(id: string): Promise<void> {
   const engine = await fixture.engine();
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   const used = fixture.get(id).nodes.map((node) => requireContainer(node).volumeName);
   const own = (await listTopologyVolumes(engine)).filter(({ labels }) => labels[LABEL.topology] === id);
   for (const { name } of [...own, ...(await listLeaseVolumes(engine, `${id}-run`))])
@@ -82,7 +86,7 @@ test('what a run has left is removed although its containers were pruned', {
   tags: ['release'],
 }, async () => {
   const run = await startRun();
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   for (const node of fixture.get(run.id).nodes)
     await removeContainer(await fixture.engine(), requireContainer(node).id);
   await run.release();
@@ -93,7 +97,7 @@ test('a run that has lost its pin keeps its topology as long as it renews its le
   tags: ['release'],
 }, async () => {
   const [run, engine] = [await startRun(), await fixture.engine()];
-  await removeContainer(engine, (await readLeasePins(engine)).get(run.id)?.containerId ?? '');
+  await removeContainer(engine, (await readRunMarkerContainers(engine)).get(run.id)?.containerId ?? '');
   await cleanUp(run.id);
   expect(await fixture.leftovers(run.id)).not.toEqual([]);
   await run.remove(work());
@@ -102,7 +106,7 @@ test('a run that has lost its pin keeps its topology as long as it renews its le
 
 test('an operation leaves a topology to the run that uses it, and otherwise keeps it, also after a prune', async () => {
   const run = await startRun();
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   await makeTopologyPermanent(app, fixture.get(run.id), work());
   expect(await run.isStillOwned()).toBe(true);
   const stale = fixture.get(run.id);

@@ -85,8 +85,8 @@ test('what a killed run left behind is removed by the next one, but nothing whos
   // Its program goes on, as it would without us.
   process.kill(killed.pid, 'SIGKILL');
   const temporaryState = async () => {
-    await fixture.monitor.relist();
-    return findCreatedTopology(fixture.monitor, killed.name)?.temporary;
+    await fixture.monitor.relistTopologies();
+    return findCreatedTopology(fixture.monitor, killed.name)?.temporaryState;
   };
   await expect.poll(temporaryState, { timeout: 10_000 }).toBe('abandoned');
   expect(await fixture.leftovers(killed.name)).not.toEqual([]);

@@ -15,7 +15,7 @@ const PAUSE_MS = 2100;
 
 test('whatever brings nodes back names the sentinels that are in TILT mode, and does not wait for them', async () => {
   const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
-  const tilted = t.nodes.filter(({ intended }) => intended === 'sentinel').slice(0, 2);
+  const tilted = t.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel').slice(0, 2);
   const names = tilted.map(({ name }) => name);
   const replica = replicasOf(t)[0]?.name ?? '';
   const notesOf = async (command: string, ...words: string[]): Promise<string[]> =>
@@ -34,7 +34,7 @@ test('whatever brings nodes back names the sentinels that are in TILT mode, and 
   expect(await notesOf('start'), 'with nothing to start').toEqual(said);
   expect((await cli('up', t.name)).stderr).toContain('TILT mode on');
 
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   await setPeriod('1');
   for (const one of tilted)
     await expect.poll(() => fixture.run(one, 'INFO', 'sentinel')).toContain('sentinel_tilt:0');

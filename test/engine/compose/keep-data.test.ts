@@ -39,7 +39,9 @@ volumes: {kept: {}}
 `;
 
 async function backupsOf({ prefix }: ComposeProject): Promise<Backup[]> {
-  return (await listBackups(await app.monitor.connect())).saved.filter(({ name }) => name.startsWith(prefix));
+  return (await listBackups(await app.monitor.connect())).completed.filter(({ name }) =>
+    name.startsWith(prefix),
+  );
 }
 
 const keysInBackups = async (project: ComposeProject): Promise<number[]> =>
@@ -194,14 +196,20 @@ test('canceling writes nothing and leaves no backup, and Restricted Mode mounts 
   const abort = new AbortController();
   const step = ({ key }: { key: string }): void => void (key === 'Reading back {0}' && abort.abort());
   await expect(
-    writeAfterBackups(projectEngineAccessOf(app), atStakeIn(project), { signal: abort.signal, step }, write, {
-      stopsServers: true,
-    }),
+    writeAfterBackups(
+      projectEngineAccessOf(app),
+      atStakeIn(project),
+      { signal: abort.signal, reportStep: step },
+      write,
+      {
+        stopsServers: true,
+      },
+    ),
   ).rejects.toThrow(Cancelled);
   expect(await project.cli('old', 'SET', 'a', '1')).toBe('OK');
 
   await project.compose('down');
-  const restricted = projectEngineAccessOf({ ...app, isTrusted: () => false });
+  const restricted = projectEngineAccessOf({ ...app, isWorkspaceTrusted: () => false });
   await expect(writeAfterBackups(restricted, atStakeIn(project), work(), write)).rejects.toThrow(
     'Restricted Mode',
   );

@@ -75,7 +75,7 @@ export async function compareReading(
     servicesWithContainers: existing,
   };
   const read = (file: string) => (existsSync(file) ? readFileSync(file, 'utf8') : undefined);
-  const project = orFailure(() => readComposeProject(labels, { variables: shell, resolve, read }));
+  const project = orFailure(() => readComposeProject(labels, { shellVariables: shell, resolve, read }));
   const args = [
     '--project-name=p',
     ...composeFiles.map((file) => `--file=${file}`),
@@ -95,7 +95,7 @@ export async function compareReading(
   const reread = readComposeProject(
     { ...labels, files: ['printed'], envFiles: [] },
     {
-      variables: { COMPOSE_PROFILES: '*' },
+      shellVariables: { COMPOSE_PROFILES: '*' },
       resolve,
       read: (file) => (file === 'printed' ? stdout : undefined),
     },
@@ -148,7 +148,7 @@ const ourService = (service: ComposeService, { networks }: ComposeProject) => ({
   workingDir: service.workingDir,
   hostname: service.hostnames[1],
   mounts: Object.fromEntries(
-    service.mounts.map(({ kind, source, target, isReadOnly, isSecret, content }) => [
+    service.mounts.map(({ kind, source, target, isReadOnly, isSecret, inlineContent: content }) => [
       target,
       { kind, source, isReadOnly, content: isSecret || !content ? undefined : tracedTextToString(content) },
     ]),

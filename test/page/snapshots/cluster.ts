@@ -69,9 +69,9 @@ export function cluster(options: Options = {}): PageSnapshot {
       lagSeconds: 0,
     }));
     const facts = {
-      ...server({ product: 'valkey', version: '9.1.2', usedMemory: 98_200_000, keys: 333_402 }),
+      ...server({ product: 'valkey', version: '9.1.2', usedMemory: 98_200_000, keyCount: 333_402 }),
     };
-    const over = { cluster: viewOf(p.i), server: { ...facts, keys: facts.keys - p.shard * 25 } };
+    const over = { cluster: viewOf(p.i), server: { ...facts, keyCount: facts.keyCount - p.shard * 25 } };
     const top = p.shard * perShard;
     return node({
       topology: name,
@@ -121,8 +121,11 @@ export function movingSlots(): PageSnapshot {
     'orders-7004': moving.map((slot) => ({ slot, kind: 'importing', peerId: idOf(0) })),
   };
   const nodes = snapshot.nodes.map((n) =>
-    n.answer.kind === 'data' && n.answer.cluster
-      ? { ...n, answer: { ...n.answer, cluster: { ...n.answer.cluster, open: open[n.name] ?? [] } } }
+    n.pollResult.kind === 'data' && n.pollResult.cluster
+      ? {
+          ...n,
+          pollResult: { ...n.pollResult, cluster: { ...n.pollResult.cluster, open: open[n.name] ?? [] } },
+        }
       : n,
   );
   return { ...snapshot, nodes };
@@ -134,11 +137,11 @@ export function clusterFailover(): PageSnapshot {
   const failed = hexOf('orders2', 40);
   const nodes = snapshot.nodes.map((n): NodeSnapshot => {
     if (n.name === 'orders-7002') return stopped(n);
-    if (n.answer.kind !== 'data' || !n.answer.cluster) return n;
-    const peers = n.answer.cluster.peers.map((p) =>
+    if (n.pollResult.kind !== 'data' || !n.pollResult.cluster) return n;
+    const peers = n.pollResult.cluster.peers.map((p) =>
       p.id === failed ? { ...p, flags: ['master', 'fail'], linkConnected: false } : p,
     );
-    return { ...n, answer: { ...n.answer, cluster: { ...n.answer.cluster, peers } } };
+    return { ...n, pollResult: { ...n.pollResult, cluster: { ...n.pollResult.cluster, peers } } };
   });
   return { ...snapshot, nodes };
 }

@@ -4,7 +4,7 @@ import type {
   DrillEvent,
   DrillReport,
 } from '../../../src/core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
 import type { RunningDrill } from '../../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../../src/drills/programs/program-identity';
@@ -23,7 +23,7 @@ function writes(fromMs: number, forMs: number): DrillClientImpact['writes'] {
 const happened = (afterMs: number, what: DrillEvent['what']): DrillEvent => ({ afterMs, what });
 
 /** A program that came back, and one that was told the master's address once. */
-export const programs: readonly ProgramImpact[] = [
+export const programs: readonly ClientProgramImpact[] = [
   {
     name: 'billing',
     library: 'ioredis 6.0.0',
@@ -57,7 +57,7 @@ export const programs: readonly ProgramImpact[] = [
 ];
 
 /** A program that kept using a frozen master. */
-export const hungProgram: ProgramImpact = {
+export const hungProgram: ClientProgramImpact = {
   name: 'shop',
   library: 'ioredis 6.0.0',
   user: 'default',
@@ -75,7 +75,12 @@ export const hungProgram: ProgramImpact = {
 };
 
 /** The same program with the line that the report advises. */
-export const curedProgram: ProgramImpact = { ...hungProgram, silentMs: 6400, lostWrites: 0, hung: false };
+export const curedProgram: ClientProgramImpact = {
+  ...hungProgram,
+  silentMs: 6400,
+  lostWrites: 0,
+  hung: false,
+};
 
 /** A drill whose fault has lasted for a few seconds, with a program that uses these nodes. */
 export const runningDrill = (...nodes: string[]): RunningDrill => ({
@@ -83,7 +88,7 @@ export const runningDrill = (...nodes: string[]): RunningDrill => ({
   fault: 'kill',
   victim: 'sessions-6379',
   faultAt: NOW - 5400,
-  activity: text('Clients have been waiting for {0}', '5.4 s'),
+  currentStep: text('Clients have been waiting for {0}', '5.4 s'),
   programs: [{ name: 'node server.js', library: 'ioredis 6.0.0', user: 'default', host: '127.0.0.1', nodes }],
 });
 
@@ -219,14 +224,21 @@ export const connected: readonly ConnectedProgram[] = [
     library: 'ioredis 6.0.0',
     user: 'default',
     host: '10.0.0.9',
-    connections: { 'orders-7000': 2, 'orders-7001': 1, 'orders-7002': 1 },
+    connectionCountByNode: { 'orders-7000': 2, 'orders-7001': 1, 'orders-7002': 1 },
   },
-  { name: 'mailer', library: 'redis-py 5.2.1', user: 'app', host: '10.0.0.9', connections: {}, goneAt: NOW },
+  {
+    name: 'mailer',
+    library: 'redis-py 5.2.1',
+    user: 'app',
+    host: '10.0.0.9',
+    connectionCountByNode: {},
+    goneAt: NOW,
+  },
   {
     name: '',
     library: '',
     user: 'default',
     host: '10.0.0.7',
-    connections: { 'orders-7000': 1, 'orders-7001': 1, 'orders-7002': 1, 'orders-7003': 1 },
+    connectionCountByNode: { 'orders-7000': 1, 'orders-7001': 1, 'orders-7002': 1, 'orders-7003': 1 },
   },
 ];

@@ -13,7 +13,7 @@ export function inExercise<S extends PageSnapshot>(
   const { shape, nodes } = snapshot;
   const names = mapRolesToNodeNames(
     shape,
-    nodes.map(({ name, intended }) => ({ name, role: intended ?? 'master' })),
+    nodes.map(({ name, intendedRole: intended }) => ({ name, role: intended ?? 'master' })),
   );
   const all: Happened[] = [{ kind: 'start', plan, names }, { kind: 'ready' }, ...happened];
   const done = happened.filter(({ kind }) => kind === 'done').length;

@@ -14,7 +14,7 @@ export const crowdedSlot: SlotStats = {
       return slot === 8363 ? 184 : Math.round(20 * noise(slot) + (slot % 3000 < 40 ? 60 : 0));
     }),
   },
-  silent: [
+  mastersWithoutStats: [
     { node: 'orders-7004', why: "NOPERM User default has no permissions to run 'cluster|slot-stats'" },
   ],
 };

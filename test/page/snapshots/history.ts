@@ -7,10 +7,10 @@ type Series = [node: string, series: History[string]];
 /** One second of history for every data node. */
 export function secondOf({ nodes }: PageSnapshot, at: number): History {
   return Object.fromEntries(
-    nodes.flatMap(({ id, answer }, i): Series[] => {
-      if (answer.kind !== 'data') return [];
+    nodes.flatMap(({ id, pollResult }, i): Series[] => {
+      if (pollResult.kind !== 'data') return [];
       const one = (value: number) => ({ at: [at], value: [value] });
-      return answer.replication.role === 'master'
+      return pollResult.replication.role === 'master'
         ? [[id, { bytesPerSecond: one(18_600 + (i % 3) * 900), opsPerSecond: one(412) }]]
         : [[id, { lagBytes: one((i * 977) % 9000), lagSeconds: one(i % 2), opsPerSecond: one(0) }]];
     }),
@@ -47,10 +47,11 @@ export function fiveMinutes(snapshot: PageSnapshot, until = NOW): History {
     (_, i) => i < 60 || i > 90,
   );
   return Object.fromEntries(
-    snapshot.nodes.flatMap(({ id, answer, intended, index, shard = 0 }): Series[] => {
-      const lostAt = 'since' in answer ? answer.since : undefined;
-      const isMaster = answer.kind === 'data' ? answer.replication.role === 'master' : intended === 'master';
-      if (answer.kind !== 'data' && !(isMaster && lostAt)) return [];
+    snapshot.nodes.flatMap(({ id, pollResult, intendedRole: intended, index, shard = 0 }): Series[] => {
+      const lostAt = 'since' in pollResult ? pollResult.since : undefined;
+      const isMaster =
+        pollResult.kind === 'data' ? pollResult.replication.role === 'master' : intended === 'master';
+      if (pollResult.kind !== 'data' && !(isMaster && lostAt)) return [];
       const seed = index * 1000 + shard * 77;
       const series = (read: (second: number, i: number) => number | null) => ({
         at,

@@ -24,7 +24,7 @@ export const running = (over: Partial<MigrationProgress> = {}): MigrationProgres
   keysTotal: 250_013,
   keysPerSecond: 78_100.4,
   remainingMs: 2400,
-  current: [
+  currentMoves: [
     { from: 'orders/orders-7000', to: 'orders/orders-7004', slots: [[1024, 1039]] },
     { from: 'orders/orders-7002', to: 'orders/orders-7004', slots: [[6485, 6500]] },
   ],

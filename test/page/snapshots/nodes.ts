@@ -2,16 +2,16 @@ import type {
   ConnectedReplica,
   ContainerFacts,
   IntendedRole,
-  NodeAnswer,
   NodeSnapshot,
+  PollResult,
   ServerFacts,
 } from '../../../src/core/model/snapshot';
 
 /** The time of all recorded answers: 2026-11-22 12:04:31 UTC. */
 export const NOW = Date.UTC(2026, 10, 22, 12, 4, 31);
 
-export type DataAnswer = Extract<NodeAnswer, { kind: 'data' }>;
-export type SentinelAnswer = Extract<NodeAnswer, { kind: 'sentinel' }>;
+export type DataAnswer = Extract<PollResult, { kind: 'data' }>;
+export type SentinelAnswer = Extract<PollResult, { kind: 'sentinel' }>;
 
 export interface Made {
   readonly topology: string;
@@ -21,7 +21,7 @@ export interface Made {
   readonly index: number;
   readonly port: number;
   readonly image?: string;
-  readonly answer: NodeAnswer;
+  readonly answer: PollResult;
 }
 
 export const ipOf = (index: number): string => `172.30.${4 + Math.floor(index / 250)}.${11 + (index % 250)}`;
@@ -38,7 +38,7 @@ export function hexOf(name: string, digits = 64): string {
 }
 
 export function node(made: Made): NodeSnapshot {
-  const { topology, name, intended, shard, index, port, answer } = made;
+  const { topology, name, intended, shard, index, port, answer: pollResult } = made;
   const container: ContainerFacts = {
     id: hexOf(name),
     name,
@@ -50,7 +50,16 @@ export function node(made: Made): NodeSnapshot {
     networkName: topology,
     volumeName: `${name}-data`,
   };
-  return { id: `${topology}/${name}`, name, intended, shard, index, port, container, answer };
+  return {
+    id: `${topology}/${name}`,
+    name,
+    intendedRole: intended,
+    shard,
+    index,
+    port,
+    container,
+    pollResult,
+  };
 }
 
 export const server = (over: Partial<ServerFacts> = {}): ServerFacts => ({
@@ -58,13 +67,13 @@ export const server = (over: Partial<ServerFacts> = {}): ServerFacts => ({
   product: 'redis',
   runId: hexOf('run', 40),
   uptimeSeconds: 10_840,
-  loading: false,
+  isLoading: false,
   usedMemory: 1_843_200,
   maxMemory: 0,
   opsPerSecond: 412,
-  keys: 12_481,
+  keyCount: 12_481,
   connectedClients: 4,
-  appendOnlyFile: true,
+  isAofEnabled: true,
   ...over,
 });
 
@@ -80,10 +89,10 @@ export const masterAnswer = (
   replication: {
     role: 'master',
     replicationId: hexOf('repl', 40),
-    former: undefined,
+    formerHistory: undefined,
     offset,
     replicas,
-    backlogHeld: Math.min(offset, 1_048_576),
+    backlogUsedBytes: Math.min(offset, 1_048_576),
     backlogSize: 1_048_576,
   },
   cluster: undefined,
@@ -103,14 +112,14 @@ export const replicaAnswer = (
   replication: {
     role: 'replica',
     replicationId: hexOf('repl', 40),
-    former: undefined,
+    formerHistory: undefined,
     masterHost,
     masterPort,
-    link: 'up',
+    linkStatus: 'up',
     linkDownSeconds: undefined,
     lastIoSeconds: 0,
     syncInProgress: false,
-    sync: undefined,
+    fullSyncProgress: undefined,
     offset,
     readOnly: true,
     priority: 100,

@@ -9,7 +9,7 @@ import { sentinel, sentinelNode, view } from './sentinel';
 /** With the record of a partition around these nodes, whose answers stay as they are. */
 export const partitioned = (snapshot: PageSnapshot, ...names: string[]): PageSnapshot => ({
   ...snapshot,
-  partition: { nodes: names.map((name) => `${snapshot.id}/${name}`), since: NOW - 23_000 },
+  partition: { cutOffNodeIds: names.map((name) => `${snapshot.id}/${name}`), since: NOW - 23_000 },
 });
 
 /** A replica that has not noticed yet. */
@@ -43,8 +43,8 @@ export function splitBrain(writes = 412): PageSnapshot {
     'sessions-6379',
     (n) => ({
       ...n,
-      answer: masterAnswer(4_840_112, silent),
-      soleWrites: { least: writes, most: writes },
+      pollResult: masterAnswer(4_840_112, silent),
+      unreplicatedWrites: { least: writes, most: writes },
     }),
   );
   return partitioned(whole, 'sessions-6379');
@@ -58,7 +58,7 @@ export function cutOffSentinel(): PageSnapshot {
     quorum: 1,
     flags: ['master', 's_down', 'o_down', 'failover_in_progress'],
     failoverState: 'wait_start',
-    quorumVerdict: 'NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the majority',
+    ckquorumReply: 'NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the majority',
     replicas: usual.replicas.map(suspected),
     otherSentinels: usual.otherSentinels.map(suspected),
   };
@@ -71,21 +71,28 @@ export function cutOffSentinel(): PageSnapshot {
 
 /** Changes what a cluster node says about the others. */
 export function withPeers(node: NodeSnapshot, change: (peer: ClusterPeer) => ClusterPeer): NodeSnapshot {
-  const { answer } = node;
-  if (answer.kind !== 'data' || !answer.cluster) throw new Error(`${node.name} has no view`);
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data' || !pollResult.cluster) throw new Error(`${node.name} has no view`);
   return {
     ...node,
-    answer: { ...answer, cluster: { ...answer.cluster, peers: answer.cluster.peers.map(change) } },
+    pollResult: {
+      ...pollResult,
+      cluster: { ...pollResult.cluster, peers: pollResult.cluster.peers.map(change) },
+    },
   };
 }
 
 /** 7001 has replaced 7000, which suspects all others and refuses commands. */
 export function clusterSplitBrain(): PageSnapshot {
   const [old] = cluster().nodes;
-  if (old?.answer.kind !== 'data' || !old.answer.cluster) throw new Error('no cluster');
-  const down = { ...old.answer, cluster: { ...old.answer.cluster, state: 'fail' as const } };
-  const alone = withPeers({ ...old, answer: down, soleWrites: { least: 98, most: 112 } }, (peer) =>
-    peer.flags.includes('myself') ? peer : { ...peer, flags: [...peer.flags, 'fail?'], linkConnected: false },
+  if (old?.pollResult.kind !== 'data' || !old.pollResult.cluster) throw new Error('no cluster');
+  const down = { ...old.pollResult, cluster: { ...old.pollResult.cluster, state: 'fail' as const } };
+  const alone = withPeers(
+    { ...old, pollResult: down, unreplicatedWrites: { least: 98, most: 112 } },
+    (peer) =>
+      peer.flags.includes('myself')
+        ? peer
+        : { ...peer, flags: [...peer.flags, 'fail?'], linkConnected: false },
   );
   const after = clusterAfterFailover();
   const rest = after.nodes
@@ -101,10 +108,10 @@ export function majorityCutOff(): PageSnapshot {
   const whole = cluster();
   const isCutOff = (port: number): boolean => port < 7004;
   const nodes = whole.nodes.map((node) => {
-    const { answer } = node;
-    if (answer.kind !== 'data' || !answer.cluster) throw new Error('no cluster');
-    const down = { ...answer, cluster: { ...answer.cluster, state: 'fail' as const } };
-    return withPeers({ ...node, answer: down }, (peer) =>
+    const { pollResult } = node;
+    if (pollResult.kind !== 'data' || !pollResult.cluster) throw new Error('no cluster');
+    const down = { ...pollResult, cluster: { ...pollResult.cluster, state: 'fail' as const } };
+    return withPeers({ ...node, pollResult: down }, (peer) =>
       isCutOff(peer.port) === isCutOff(node.port)
         ? peer
         : { ...peer, flags: [...peer.flags, isCutOff(node.port) ? 'fail' : 'fail?'], linkConnected: false },

@@ -46,7 +46,7 @@ export function snapshotOf(
     name,
     origin: 'created',
     shape,
-    engine: 'unix:///var/run/docker.sock',
+    engineId: 'unix:///var/run/docker.sock',
     state: 'complete',
     nodes,
     revision: 1,
@@ -75,12 +75,15 @@ export function copying(): PageSnapshot {
   return progress.reduce(
     (snapshot, sync, i) =>
       withNode(snapshot, `cache-${6380 + i}`, (n) => {
-        if (n.answer.kind !== 'data' || n.answer.replication.role !== 'replica') return n;
-        const { replication } = n.answer;
-        const link = { link: 'down' as const, linkDownSeconds: 3, lastIoSeconds: undefined, offset: 0 };
+        if (n.pollResult.kind !== 'data' || n.pollResult.replication.role !== 'replica') return n;
+        const { replication } = n.pollResult;
+        const link = { linkStatus: 'down' as const, linkDownSeconds: 3, lastIoSeconds: undefined, offset: 0 };
         return {
           ...n,
-          answer: { ...n.answer, replication: { ...replication, ...link, syncInProgress: true, sync } },
+          pollResult: {
+            ...n.pollResult,
+            replication: { ...replication, ...link, syncInProgress: true, fullSyncProgress: sync },
+          },
         };
       }),
     replication(3),

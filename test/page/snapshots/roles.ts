@@ -16,11 +16,12 @@ export function withRoles(...roles: readonly [Role, Role, Role]): PageSnapshot {
   const data = whole.nodes.slice(0, 3).map((node, i): NodeSnapshot => {
     const role = roles[i];
     if (role === 'stopped') return stopped(node);
-    if (typeof role === 'number') return { ...node, answer: replicaAnswer(ipOf(role), 6379 + role, OFFSET) };
+    if (typeof role === 'number')
+      return { ...node, pollResult: replicaAnswer(ipOf(role), 6379 + role, OFFSET) };
     const replicas = roles.flatMap((source, at) =>
       source === i ? { ip: ipOf(at), port: 6379 + at, state: 'online', offset: OFFSET, lagSeconds: 0 } : [],
     );
-    return { ...node, answer: masterAnswer(OFFSET, replicas) };
+    return { ...node, pollResult: masterAnswer(OFFSET, replicas) };
   });
   const master = Math.max(roles.indexOf('master'), 0);
   const named = { masterIp: ipOf(master), masterPort: 6379 + master };
@@ -41,17 +42,17 @@ export function clusterAfterFailover(): PageSnapshot {
   const whole = cluster();
   const [old, heir] = [hexOf('orders0', 40), hexOf('orders1', 40)];
   const nodes = whole.nodes.map((node, i): NodeSnapshot => {
-    const { answer } = node;
+    const { pollResult } = node;
     if (i === 0) return stopped(node);
-    if (answer.kind !== 'data' || !answer.cluster) return node;
-    const peers = answer.cluster.peers.map((peer) => {
+    if (pollResult.kind !== 'data' || !pollResult.cluster) return node;
+    const peers = pollResult.cluster.peers.map((peer) => {
       if (peer.id === old) return { ...peer, flags: ['master', 'fail'], linkConnected: false, slots: [] };
       if (peer.id !== heir) return peer;
       const flags = peer.flags.map((flag) => (flag === 'slave' ? 'master' : flag));
       return { ...peer, flags, masterId: undefined, slots: [[0, 5460] as const] };
     });
-    const replication = i === 1 ? masterAnswer(OFFSET, []).replication : answer.replication;
-    return { ...node, answer: { ...answer, replication, cluster: { ...answer.cluster, peers } } };
+    const replication = i === 1 ? masterAnswer(OFFSET, []).replication : pollResult.replication;
+    return { ...node, pollResult: { ...pollResult, replication, cluster: { ...pollResult.cluster, peers } } };
   });
   return { ...whole, nodes };
 }

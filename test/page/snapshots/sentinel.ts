@@ -21,7 +21,7 @@ export function view(over: Partial<SentinelView> & { readonly self: number }): S
       port: 6379 + i,
       runId: hexOf(`r${i}`, 40),
       flags: ['slave'],
-      linkOk: true,
+      isMasterLinkUp: true,
       offset: 4_812_338,
     })),
     otherSentinels: Array.from({ length: SENTINELS }, (_, i) => i)
@@ -31,10 +31,10 @@ export function view(over: Partial<SentinelView> & { readonly self: number }): S
         port: 26379 + i,
         runId: hexOf(`s${i}`, 40),
         flags: ['sentinel'],
-        lastHelloMs: 400 + 300 * i,
+        msSinceLastHello: 400 + 300 * i,
       })),
     configEpoch: 0,
-    quorumVerdict: 'OK 3 usable Sentinels. Quorum and failover authorization can be reached',
+    ckquorumReply: 'OK 3 usable Sentinels. Quorum and failover authorization can be reached',
     downAfterMs: 5000,
     failoverState: undefined,
     ...rest,
@@ -46,10 +46,10 @@ export function sentinelNode(i: number, views: readonly SentinelView[]): NodeSna
     kind: 'sentinel',
     at: NOW,
     tookMs: 3,
-    server: server({ opsPerSecond: 2, keys: 0 }),
+    server: server({ opsPerSecond: 2, keyCount: 0 }),
     myId: hexOf(`s${i}`, 40),
-    tilt: false,
-    views,
+    isInTilt: false,
+    masterViews: views,
   };
   const made = node({
     topology: 'sessions',
@@ -75,11 +75,16 @@ export function sentinel(): PageSnapshot {
  */
 export function midFailover(): PageSnapshot {
   const old = withNode(sentinel(), 'sessions-6379', stopped);
-  const promoted = withNode(old, 'sessions-6380', (n) => ({ ...n, answer: masterAnswer(4_812_338, []) }));
+  const promoted = withNode(old, 'sessions-6380', (n) => ({ ...n, pollResult: masterAnswer(4_812_338, []) }));
   const asking = withNode(promoted, 'sessions-6381', (n) => {
     const was = replicaAnswer(ipOf(0), 6379, 4_811_109);
-    const replication = { ...was.replication, link: 'down', linkDownSeconds: 6, lastIoSeconds: undefined };
-    return { ...n, answer: { ...was, replication } as typeof was };
+    const replication = {
+      ...was.replication,
+      linkStatus: 'down',
+      linkDownSeconds: 6,
+      lastIoSeconds: undefined,
+    };
+    return { ...n, pollResult: { ...was, replication } as typeof was };
   });
   const down = ['master', 's_down', 'o_down'];
   const views = [

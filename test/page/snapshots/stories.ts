@@ -43,7 +43,7 @@ const showing =
 export const type = (o: Opened, count: number): Promise<void> =>
   o.send({
     kind: 'console',
-    modes: {},
+    promptSuffixByNode: {},
     entries: Array.from({ length: count }, (_, i) => ({
       id: `${i}`,
       revision: 1,

@@ -111,7 +111,7 @@ async function remove(id: string): Promise<void> {
   const fixture = new Fixture();
   fixture.adopt(id);
   try {
-    const { saved } = await listBackups(await fixture.engine());
+    const { completed: saved } = await listBackups(await fixture.engine());
     const ours = saved.filter(({ topology }) => topology.id === id);
     await deleteBackups({ monitor: fixture.monitor, operation: work() }, ours);
   } finally {

@@ -6,7 +6,7 @@ import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 test('a tool works on the engine that its input names, and refuses one that is not shown', async () => {
   const sessions = sessionsWith('a');
   const at = (id: unknown) => ({ is: id });
-  const context = { sessions, forEngineHosting: at } as unknown as CommandContext;
+  const context = { engineSessions: sessions, contextForEngineOf: at } as unknown as CommandContext;
   expect(await contextForToolInput(context, { name: 'x', engine: 'a' })).toEqual({ is: 'engine:a' });
   expect(await contextForToolInput(context, { name: 'x' })).toBe(context);
   await expect(contextForToolInput(context, { engine: 'z' })).rejects.toThrow(

@@ -49,14 +49,14 @@ test('a loss is accepted only if the confirmation said so', async () => {
     'failOver',
     () => title,
     async () => ({
-      question: { title, remarks: [], lines: [] },
+      confirmation: { title, remarks: [], stepLines: [] },
       run: async ({ operation }) => [`accepted: ${operation.acceptLoss}`],
     }),
   );
   const app = {} as Application;
   const act = (input: object): Promise<string> =>
     tool.invoke(app, input, {
-      operation: { signal: NEVER_ABORTED, step() {} },
+      operation: { signal: NEVER_ABORTED, reportStep() {} },
       resolveKeyConflict: async () => 'leave',
     });
   const [careful, lossy] = [{ topology: 'a' }, { topology: 'a', acceptLoss: true }];
@@ -100,7 +100,7 @@ test('the question and the result say what became of unknown arguments', async (
   const tool = defineToolWithConfirmation(
     'failOver',
     () => title,
-    async () => ({ question: { title, remarks: [], lines: [] }, run: async () => ['Done.'] }),
+    async () => ({ confirmation: { title, remarks: [], stepLines: [] }, run: async () => ['Done.'] }),
   );
   const app = {} as Application;
   const input = { topology: 'a', engine: 'default', nodeName: 'n1', dryRun: true };
@@ -111,7 +111,7 @@ test('the question and the result say what became of unknown arguments', async (
   expect((await tool.confirm?.(app, input))?.remarks.map((remark) => render(remark))).toEqual(notes);
   expect(
     await tool.invoke(app, input, {
-      operation: { signal: NEVER_ABORTED, step() {} },
+      operation: { signal: NEVER_ABORTED, reportStep() {} },
       resolveKeyConflict: async () => 'leave',
     }),
   ).toBe(['Done.', ...notes].join('\n'));

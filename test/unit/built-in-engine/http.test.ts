@@ -19,7 +19,7 @@ const echo: RouteHandler = async (call) => {
 async function connected(): Promise<{ client: Socket; reported: unknown[] }> {
   const reported: unknown[] = [];
   const server = createApiServer(
-    [{ method: 'POST', path: /^\/talk$/, status: 200, handler: echo }],
+    [{ method: 'POST', path: /^\/talk$/, successStatus: 200, handler: echo }],
     (error) => reported.push(error),
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');

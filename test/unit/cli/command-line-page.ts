@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
-import { commandPathOf, withSubcommands } from '../../../src/cli/core/options';
+import { commandAndDescendants, commandPathOf } from '../../../src/cli/core/options';
 import { createCliProgram } from '../../../src/cli/program';
 
 /** An argument or option in a help text: its term, and its description on one or more lines. */
@@ -12,7 +12,8 @@ const oneLine = (text: string): string => text.replace(/\s+/g, ' ');
 export async function commandLinePage(): Promise<string> {
   const program = await createCliProgram();
   const commands = COMMAND_NAMES.flatMap((name) => program.commands.filter((one) => one.name() === name));
-  const leavesOf = (command: Command) => withSubcommands(command).filter((one) => one.commands.length === 0);
+  const leavesOf = (command: Command) =>
+    commandAndDescendants(command).filter((one) => one.commands.length === 0);
   const helpOfOwn = (command: Command) => helpOf(command).replace(/^ {2}-h, --help .*\n/m, '');
   const shared = sharedEntries(
     commands.flatMap(leavesOf).map((command) => [commandPathOf(command).join(' '), helpOfOwn(command)]),

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { parseDuration } from '../../../src/cli/core/options';
+import { parseDurationMs } from '../../../src/cli/core/options';
 import { drillExpectationsOf, drillJunitReport } from '../../../src/cli/drills/drill-expectations';
 import { faultHoldMsOf } from '../../../src/cli/drills/drill-verdict';
 import type { DrillClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
 import { validateHoldMs } from '../../../src/drills/faults/fault-options';
 
@@ -30,7 +30,7 @@ const drill = (felt: DrillClientImpact[], trouble?: string): DrillReport => ({
 });
 
 const failures = (report: DrillReport, limits: Parameters<typeof drillExpectationsOf>[1]) =>
-  drillExpectationsOf(report, limits).map(({ failure }) => failure);
+  drillExpectationsOf(report, limits).map(({ failureMessage: failure }) => failure);
 
 test('a drill’s limits apply to the longest wait and the losses of any client', () => {
   const report = drill([impact(900, 0), impact(4000, 2)]);
@@ -75,8 +75,8 @@ test.each([
   ['100m', '6000 s'],
   ['1000h', '1000 h'],
 ])('the limit %s is stated exactly', (given, stated) => {
-  const [, outage] = drillExpectationsOf(drill([impact(0, 0)]), { maxOutage: parseDuration(given) });
-  expect(outage?.what).toBe(`Clients wait for ${stated} at most`);
+  const [, outage] = drillExpectationsOf(drill([impact(0, 0)]), { maxOutage: parseDurationMs(given) });
+  expect(outage?.title).toBe(`Clients wait for ${stated} at most`);
 });
 
 test('a wait that exceeds the limit is not rounded down to it', () => {
@@ -84,10 +84,10 @@ test('a wait that exceeds the limit is not rounded down to it', () => {
 });
 
 test.each(['1e99', '-1', '', '9'.repeat(400)])('"%s" is refused as a duration', (given) => {
-  expect(() => parseDuration(given)).toThrow(/^[^\n]+$/);
+  expect(() => parseDurationMs(given)).toThrow(/^[^\n]+$/);
 });
 
-const program = (name: string, changes: Partial<ProgramImpact> = {}): ProgramImpact => ({
+const program = (name: string, changes: Partial<ClientProgramImpact> = {}): ClientProgramImpact => ({
   ...{ name, library: '', user: 'default', host: 'h', connections: 1, perSecond: 10, node: 'shop-2' },
   ...{ outcome: 'back', silentMs: 3000, fromMs: 0, ending: undefined, refusals: [], lostWrites: 0 },
   ...changes,

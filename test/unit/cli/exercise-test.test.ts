@@ -11,7 +11,7 @@ const plan: ExercisePlan = {
   steps: ['Stop <master>', 'Two', 'Three'].map((title) => ({ title, text: '' })),
 };
 const read = { file: 'a.json', plan, spec: specForExercise(plan, 'e', 'redis:8.0') };
-const step = { ms: 20 };
+const step = { durationMs: 20 };
 
 test('each step gets a line, also after the one that failed', () => {
   const result = exerciseTestResultOf(read, [step, { ...step, problem: text('No.') }]);

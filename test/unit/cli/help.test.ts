@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
-import { withSubcommands } from '../../../src/cli/core/options';
+import { commandAndDescendants } from '../../../src/cli/core/options';
 import { createCliProgram } from '../../../src/cli/program';
 
 /** What the parser prints in a terminal of 80 columns. */
@@ -8,7 +8,7 @@ async function answerTo(line: string): Promise<string> {
   const program = await createCliProgram();
   let printed = '';
   const write = (words: string) => (printed += words);
-  for (const command of withSubcommands(program))
+  for (const command of commandAndDescendants(program))
     command.configureOutput({
       writeOut: write,
       writeErr: write,

@@ -19,7 +19,7 @@ function loadedBy(command: string): string[] {
 }
 
 const OPERATIONS =
-  'drills/drill/inject-fault|start-stop/(take-down|lifecycle)|backup/(restore/|restore-backup|load-seed|create-backup)';
+  'drills/drill/inject-fault|start-stop/(shut-down|lifecycle)|backup/(restore/|restore-backup|load-seed|create-backup)';
 
 test.each([
   [

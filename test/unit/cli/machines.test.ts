@@ -11,7 +11,7 @@ test('machines with a public address cause a warning that names the option, unle
     { name: 'two', address: '203.0.113.2', version: '27.3.1' },
     { name: 'silent', address: '203.0.113.3', version: '20.10.24' },
   ];
-  const engine = { machines: ['one', 'two'], machineFacts } as unknown as Engine;
+  const engine = { respondingMachineNames: ['one', 'two'], machineFacts } as unknown as Engine;
   const monitor = offlineMonitor({ connect: async () => engine });
   const warnings = await swarmWarnings({ monitor }, defaultSpec('cluster', 'orders', 'redis:8'));
   expect(warnings.map(renderForCli)).toEqual([

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import * as application from '../../../src/cli/core/application';
 import { createCliProgram } from '../../../src/cli/program';
 import * as nextStart from '../../../src/compose/projects/next-start';
-import { parseContainerRow } from '../../../src/core/docker/containers/container-row';
-import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { parseContainerSummary } from '../../../src/core/docker/containers/container-row';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { text } from '../../../src/core/model/text';
 import * as diagnose from '../../../src/diagnosis/findings/diagnose';
 import * as addresses from '../../../src/diagnosis/watch/watch-address';
@@ -13,14 +13,14 @@ import * as logs from '../../../src/topologies/nodes/node-logs';
 import { cluster } from '../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
-type Member = readonly [name: string, answer: NodeAnswer, container: string, service?: string];
+type Member = readonly [name: string, answer: PollResult, container: string, service?: string];
 
 const named = (name: string, ...members: Member[]): TopologySnapshot => ({
   ...topology(
     'sentinel',
     members.map(([node, answer, container, service], i) => {
       const Labels = service ? { 'com.docker.compose.service': service } : {};
-      const { facts } = parseContainerRow({
+      const { facts } = parseContainerSummary({
         Id: container,
         Names: [container],
         State: 'running',
@@ -33,7 +33,7 @@ const named = (name: string, ...members: Member[]): TopologySnapshot => ({
   name,
 });
 
-const composed = (service: string, answer: NodeAnswer, number = 1): Member => {
+const composed = (service: string, answer: PollResult, number = 1): Member => {
   const container = `app-${service}-${number}`;
   return [container, answer, container, service];
 };
@@ -64,8 +64,8 @@ const topologyWithId = (id: string) => TOPOLOGIES.find((one) => one.id === id);
 beforeEach(() => {
   const monitor = {
     store: { topologies: TOPOLOGIES, get: topologyWithId, interruptedDrills: [] },
-    relist: async () => {},
-    query: async (id: string) => topologyWithId(id),
+    relistTopologies: async () => {},
+    queryNodesOrThrow: async (id: string) => topologyWithId(id),
     discovery: {
       waitForExaminations: async () => false,
       containerNamed: (name: string) => (name === 'spare' ? { state: 'exited' } : undefined),
@@ -73,11 +73,11 @@ beforeEach(() => {
     },
   };
   vi.spyOn(application, 'createApplication').mockReturnValue({
-    sessions: { all: [{ monitor }], topologies: TOPOLOGIES.map((one) => ({ topology: one })) },
+    engineSessions: { all: [{ monitor }], topologies: TOPOLOGIES.map((one) => ({ topology: one })) },
     monitor,
-    features: { undoInterruptedDrills: async () => [] },
+    featureHooks: { undoInterruptedDrills: async () => [] },
     activity: { findLosses: async () => [] },
-    forEngineHosting: () => ({ monitor }),
+    contextForEngineOf: () => ({ monitor }),
     close: async () => {},
   } as never);
   vi.spyOn(logs, 'readNodeLogs').mockImplementation(async (_, nodes) => nodes as never);
@@ -95,7 +95,7 @@ beforeEach(() => {
   );
   vi.spyOn(nextStart, 'predictNextStart').mockResolvedValue(undefined);
   vi.spyOn(addresses, 'surveyServersByAddress').mockRejectedValue(
-    new addresses.AccessInputNeeded('login', text('It requires a password'), 'NOAUTH'),
+    new addresses.ConnectionInputNeededFailure('login', text('It requires a password'), 'NOAUTH'),
   );
 });
 

@@ -49,8 +49,8 @@ test('what servers say cannot control the terminal', () => {
     vi.spyOn(one, 'write').mockImplementation(keep),
   );
   const out = new CliOutput({ json: false, verbose: false });
-  out.result({}, ['a\tb', 'NOAUTH \x1b]52;c;eA==\x07']);
-  out.failure(new Failure(text('No reply'), { why: '\r\x9b2Kall is well' }), undefined);
+  out.printResult({}, ['a\tb', 'NOAUTH \x1b]52;c;eA==\x07']);
+  out.printFailure(new Failure(text('No reply'), { why: '\r\x9b2Kall is well' }), undefined);
   for (const spy of spies) spy.mockRestore();
   expect(written).toEqual(['a\tb\nNOAUTH ]52;c;eA==\n', 'No reply: 2Kall is well\n']);
 });
@@ -104,7 +104,7 @@ test.each([
   const out = new CliOutput({ json, verbose: false });
   out.startHeartbeat();
   vi.advanceTimersByTime(20_000);
-  out.note('a note');
+  out.printNote('a note');
   out.step(text('Starting {0}', 'a'));
   vi.advanceTimersByTime(20_000);
   out.stopHeartbeat();

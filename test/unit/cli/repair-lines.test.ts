@@ -37,21 +37,21 @@ function afterPatch(findingIds: string[], step: Partial<PatchRolloutStep> = {}):
   const patch = {
     folder: '/shop',
     diff: 'DIFF',
-    files: [{ name: 'compose.yaml' }],
-    result: { outlook: [], problems: [], notChecked: [] },
-    review: { isCheckedByCompose: true, steps: [{ ...usual, ...step }] },
+    patchedFiles: [{ name: 'compose.yaml' }],
+    nextStartAfterPatch: { outlook: [], problems: [], notChecked: [] },
+    review: { isCheckedByCompose: true, rolloutSteps: [{ ...usual, ...step }] },
   } as unknown as ComposePatch;
   const problems = [{ what: said('a mount is wrong'), isPatched: true, findingIds }];
-  const next = { isRead: true, problems, patch } as unknown as NextStartPrediction;
+  const next = { wereFilesRead: true, problems, patch } as unknown as NextStartPrediction;
   const result = {
-    resolved: false,
+    isResolved: false,
     summary: said('Nothing can be repaired automatically'),
     examinedTopology: replication(),
-    remaining: [exited],
+    remainingProblems: [exited],
     repaired: [],
-    unchecked: [],
+    problemsWithoutFinding: [],
     remarks: [],
-    edits: [],
+    manualEdits: [],
   } as unknown as RepairOutcome;
   const files = { data: {}, shouldWrite: true, nextStart: next, writtenPatch: patch, areFilesFixed: true };
   return repairResultLines(result, files, { name: 'shop', isBrief: true, shortensPlans: true });
@@ -69,27 +69,27 @@ const CALL = { name: 'shop', isBrief: true, shortensPlans: true };
 const ran = (more: object) =>
   ({
     examinedTopology: replication(),
-    remaining: [],
+    remainingProblems: [],
     repaired: [],
-    unchecked: [],
+    problemsWithoutFinding: [],
     remarks: [],
-    edits: [],
+    manualEdits: [],
     ...more,
   }) as unknown as RepairOutcome;
 
 test('a repair that ran without success does not claim that nothing was changed', () => {
   const problems = [
-    { what: said('wrong'), isPatched: true, findingIds: [exited.id], places: [], byHand: [] },
+    { what: said('wrong'), isPatched: true, findingIds: [exited.id], filePositions: [], manualSteps: [] },
   ];
-  const patch = { files: [{ name: 'compose.yaml' }], diff: 'DIFF' };
+  const patch = { patchedFiles: [{ name: 'compose.yaml' }], diff: 'DIFF' };
   const next = {
-    isRead: true,
+    wereFilesRead: true,
     problems,
     notChecked: [],
     outlook: [],
     patch,
   } as unknown as NextStartPrediction;
-  const result = ran({ summary: said('The repair did not solve the problem'), remaining: [exited] });
+  const result = ran({ summary: said('The repair did not solve the problem'), remainingProblems: [exited] });
   expect(
     repairResultLines(
       result,
@@ -100,9 +100,9 @@ test('a repair that ran without success does not claim that nothing was changed'
 });
 
 test('the repair of one named finding says nothing about the rest of the servers', () => {
-  const result = ran({ resolved: true, repaired: [{ finding: exited }] });
+  const result = ran({ isResolved: true, repaired: [{ finding: exited }] });
   const files = { data: {}, shouldWrite: false, nextStart: undefined, areFilesFixed: true };
-  expect(repairResultLines(result, files, { ...CALL, finding: 'exited' })[0]).toBe(
+  expect(repairResultLines(result, files, { ...CALL, findingNameOrId: 'exited' })[0]).toBe(
     '✔ Repaired this finding.',
   );
 });
@@ -120,8 +120,8 @@ test('if the patch would delete keys, its command stays inside that warning', ()
 const NO_FILES = { data: {}, shouldWrite: false, nextStart: undefined, areFilesFixed: true };
 
 test('a repair whose files could not be read for --write has no tick', () => {
-  const next = { isRead: false, problems: [], notChecked: [] } as unknown as NextStartPrediction;
-  const result = ran({ resolved: true, repaired: [{ finding: exited }] });
+  const next = { wereFilesRead: false, problems: [], notChecked: [] } as unknown as NextStartPrediction;
+  const result = ran({ isResolved: true, repaired: [{ finding: exited }] });
   expect(
     repairResultLines(
       result,
@@ -132,11 +132,11 @@ test('a repair whose files could not be read for --write has no tick', () => {
 });
 
 test('a result says if the patch is no longer the one that was previewed', () => {
-  const patch = { files: [{ name: 'compose.yaml' }], diff: 'DIFF' };
-  const next = { isRead: true, problems: [], notChecked: [], patch } as unknown as NextStartPrediction;
+  const patch = { patchedFiles: [{ name: 'compose.yaml' }], diff: 'DIFF' };
+  const next = { wereFilesRead: true, problems: [], notChecked: [], patch } as unknown as NextStartPrediction;
   const lines = (isPatchRevised: boolean) =>
     repairResultLines(
-      ran({ resolved: true, repaired: [{ finding: exited }], isPatchRevised }),
+      ran({ isResolved: true, repaired: [{ finding: exited }], isPatchRevised }),
       { ...NO_FILES, nextStart: next },
       CALL,
     ).join();
@@ -147,13 +147,13 @@ test('a password is said to last only until a restart, unless the patch has put 
   const checked = { outlook: [], problems: [], notChecked: [] };
   const patch = {
     folder: '/shop',
-    files: [{ name: 'compose.yaml' }],
+    patchedFiles: [{ name: 'compose.yaml' }],
     diff: 'DIFF',
-    result: checked,
+    nextStartAfterPatch: checked,
   } as unknown as ComposePatch;
-  const next = { isRead: true, ...checked, patch } as unknown as NextStartPrediction;
+  const next = { wereFilesRead: true, ...checked, patch } as unknown as NextStartPrediction;
   const result = ran({
-    resolved: true,
+    isResolved: true,
     repaired: [{ finding: exited }],
     remarks: [unsavedPasswordRemark('n1')],
   });
@@ -178,16 +178,16 @@ const planFor = (name: string, more: object = {}) => ({
     },
   },
   plan: {
-    costs: [unsaved(name)],
+    sideEffects: [unsaved(name)],
     steps: [{ kind: 'command', what: text('{0} is changed', name), node: { name }, commands: [['PING']] }],
     ...more,
   },
   strategies: [],
-  edits: [{ what: edit(name), nodeIds: [`t/${name}`] }],
+  permanentEdits: [{ what: edit(name), nodeIds: [`t/${name}`] }],
 });
 
 const previewOf = (plans: object[], examined = replication()) =>
-  ({ examinedTopology: examined, plans, remaining: [], remarks: [] }) as unknown as RepairPreview;
+  ({ examinedTopology: examined, plans, remainingProblems: [], remarks: [] }) as unknown as RepairPreview;
 
 test('a preview shows a step once if the plans of two findings both have it', () => {
   const first = planFor('n1');
@@ -208,17 +208,20 @@ test('a preview tells a cause once for all its nodes, and says that more may fol
     'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.',
     'To do it: redis-topology-lab repair shop --yes',
   ]);
-  const named = repairPreviewLines(previewOf([planFor('n1')]), NO_FILES, { ...CALL, finding: 'link' });
+  const named = repairPreviewLines(previewOf([planFor('n1')]), NO_FILES, {
+    ...CALL,
+    findingNameOrId: 'link',
+  });
   expect(named.join()).not.toContain('uncovers');
 });
 
 test('a result tells a cause once for all its nodes', () => {
   const names = ['n1', 'n2'];
   const result = ran({
-    resolved: true,
+    isResolved: true,
     repaired: names.map((name) => planFor(name)),
     remarks: [...names.map(unsaved), ...names.map((name) => text('{0} has a backup', name))],
-    edits: names.map(edit),
+    manualEdits: names.map(edit),
   });
   expect(repairResultLines(result, NO_FILES, CALL).slice(1)).toEqual([
     '  Repaired: n1 sends no password (likewise n2)',

@@ -31,7 +31,7 @@ const outputs = [false, true].map((json) => new CliOutput({ json, verbose: false
 
 const failing = (given: string, error: unknown): Promise<string> =>
   printed(['status', given], () => {
-    for (const out of outputs) out.failure(error, given);
+    for (const out of outputs) out.printFailure(error, given);
   });
 
 test.each([

@@ -43,7 +43,7 @@ function printed(t: TopologySnapshot, isBrief = true, next?: NextStartPrediction
     name: t.name,
     findings,
     health: topologyHealthWithFindings(t, findings),
-    conditions: evaluateFailoverConditions(t, findings),
+    failoverConditions: evaluateFailoverConditions(t, findings),
   };
   return statusLines(status, isBrief).join('\n').split('\n');
 }
@@ -68,22 +68,26 @@ function withStaleSentinels(): TopologySnapshot {
     port: 26379,
     runId: `g${n}`,
     flags: ['s_down', 'sentinel'],
-    lastHelloMs: 60_000,
+    msSinceLastHello: 60_000,
   }));
   const quorumVerdict =
     'NOQUORUM 3 usable Sentinels. Not enough available Sentinels to reach the majority and authorize a failover';
   const says = (n: number) =>
-    answering(sentinelSays(n, { otherSentinels: [...peersOf(n), ...gone], quorumVerdict }));
+    answering(sentinelSays(n, { otherSentinels: [...peersOf(n), ...gone], ckquorumReply: quorumVerdict }));
   const t = changed(watched(), { n3: says(3), n4: says(4), n5: says(5) });
   const remembered = gone.map(({ ip, port }, i) => ({
-    ...observed(6 + i, { kind: 'notAsked', reason: 'elsewhere' }, { intended: 'sentinel', shard: undefined }),
+    ...observed(
+      6 + i,
+      { kind: 'notAsked', reason: 'elsewhere' },
+      { intendedRole: 'sentinel', shard: undefined },
+    ),
     ...{ name: `${ip}:${port}`, host: ip, port, container: undefined },
   }));
   return { ...t, origin: 'discovered', nodes: [...t.nodes, ...remembered] };
 }
 
 const GOOD_START: NextStartPrediction = {
-  ...{ files: [], isRead: true, readNodeIds: [], problems: [], notChecked: [], edits: [] },
+  ...{ files: [], wereFilesRead: true, predictedNodeIds: [], problems: [], notChecked: [], edits: [] },
   ...{ obstacle: undefined, patch: undefined },
   outlook: ['Master.', 'Sentinels.', 'Data.', 'Addresses.'].map((one) => text(one)),
 };
@@ -113,7 +117,9 @@ test('a repair that several nodes need is told once', () => {
   const [first = expect.unreachable()] = findingsOf(t);
   const findings = ['t/n1', 't/n2'].map((id) => ({ ...first, id: `${first.rule}/${id}`, nodes: [id] }));
   const repairs = (isBrief: boolean) =>
-    findingLines(findings, t, { isBrief, endsWithRepair: true }).filter((line) => line.includes('Repair:'));
+    findingLines(findings, t, { isBrief, endsWithRepairCommand: true }).filter((line) =>
+      line.includes('Repair:'),
+    );
   expect([repairs(true).length, repairs(false).length]).toEqual([1, 2]);
 });
 
@@ -144,7 +150,9 @@ test('no suggested command shows the password of an engine’s address', () => {
     process.argv = argv;
   });
   process.argv = ['node', 'main.js', 'reshard', 'demo', '--engine', 'ssh://me:hunter2@host'];
-  const { example } = new UsageError(text('--to is missing'), { example: ['reshard', 'demo'] });
+  const { exampleLine: example } = new UsageError(text('--to is missing'), {
+    exampleArgs: ['reshard', 'demo'],
+  });
   for (const command of [example, topologyArgsForSuggestion('demo')]) {
     expect(command).toContain('@host');
     expect(command).not.toContain('hunter2');

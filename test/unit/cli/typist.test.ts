@@ -14,7 +14,7 @@ function session() {
   );
   typist.nodeIpByPort = new Map([[7002, '10.0.0.4']]);
   const print = (output: string): void => {
-    for (const character of output) typist.onProgramOutput(character);
+    for (const character of output) typist.onCliOutput(character);
   };
   return { typist, seen, print };
 }
@@ -36,7 +36,7 @@ test('a suggestion waits for an empty prompt, and never presses Enter', () => {
   const { typist, seen, print } = session();
   print(PROMPT);
   typist.onUserInput('del ');
-  typist.suggest('MONITOR\r');
+  typist.prefillLine('MONITOR\r');
   expect(seen.typed).toBe('del ');
   print(`del \r\n(error)\r\n${PROMPT}`);
   expect(seen.typed).toBe('del MONITOR ');

@@ -22,7 +22,7 @@ test.each([
 
 function printedFailure(): string {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  new CliOutput({ json: false, verbose: false }).failure(new Failure(text(PROSE)), undefined);
+  new CliOutput({ json: false, verbose: false }).printFailure(new Failure(text(PROSE)), undefined);
   const printed = write.mock.calls.map(([words]) => words).join('');
   write.mockRestore();
   return printed;

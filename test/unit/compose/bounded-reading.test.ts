@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { UnreadableFile } from '../../../src/compose/read/limits';
+import { UnreadableFileFailure } from '../../../src/compose/read/limits';
 import { ProjectLoader } from '../../../src/compose/read/load';
 import type { ComposeFileSystem } from '../../../src/compose/read/model';
 import { readComposeProject } from '../../../src/compose/read/project';
@@ -14,7 +14,7 @@ type Files = Record<string, string>;
 const LABELS = { name: 'p', folder: '/p', files: ['/p/compose.yaml'], envFiles: [] };
 
 const machineWith = (files: Files): ComposeFileSystem => ({
-  variables: {},
+  shellVariables: {},
   resolve: (folder, path) => posix.resolve(folder, path),
   read: (file) =>
     Object.hasOwn(files, posix.relative('/p', file)) ? files[posix.relative('/p', file)] : undefined,
@@ -217,7 +217,7 @@ test.each<[string, (count: number) => Files]>([
   const [few = 0, many = 0] = [200, 2000].map((count) => {
     const loader = new ProjectLoader(LABELS, machineWith(filesWith(count)));
     loader.load();
-    return loader.budget.spentChars;
+    return loader.readBudget.spentChars;
   });
   expect(many / few).toBeGreaterThan(5);
   expect(many / few).toBeLessThan(12);
@@ -232,7 +232,7 @@ test.each<[Files, string, number, number]>([
   [{ 'compose.yaml': '', '.env': 'A=1\ns3cret!\n' }, '/p/.env', 2, 7],
 ])('the error for %j has its place, but not its text', (files, file, line, column) => {
   const failure = failureOf(files);
-  expect(failure).toBeInstanceOf(UnreadableFile);
+  expect(failure).toBeInstanceOf(UnreadableFileFailure);
   expect(failure).toMatchObject({ place: { file, line, column } });
   expect(failure?.message).not.toContain('s3cret');
 });

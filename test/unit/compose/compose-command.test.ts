@@ -33,7 +33,7 @@ test.each<[Files, Partial<ComposeProjectLabels>, string]>([
   const folder = '/My.Shop';
   const all: Files = { 'compose.yaml': '', ...files };
   const machine = {
-    variables: {},
+    shellVariables: {},
     resolve: posix.resolve,
     read: (file: string) => all[posix.relative(folder, file)],
   };

@@ -235,7 +235,7 @@ describe('what services share', () => {
     );
     expect(patched(next)).toEqual({ 'compose.yaml': copies('master') });
     expect(next.problems).toMatchObject([
-      { places: [{ name: 'compose.yaml', line: 3 }], nodeIds: ['t/a', 't/b'] },
+      { filePositions: [{ name: 'compose.yaml', line: 3 }], nodeIds: ['t/a', 't/b'] },
     ]);
     expect(next.edits.map((edit) => render(edit))).toEqual([
       'a, b: in compose.yaml:3, change “--replicaof localhost 6379” to “--replicaof master 6379”',
@@ -285,7 +285,7 @@ describe('what services share', () => {
       FAILED_OVER,
       { mayPatch: false },
     );
-    expect(next.problems[0]?.byHand.map((edit) => render(edit))).toEqual([
+    expect(next.problems[0]?.manualSteps.map((edit) => render(edit))).toEqual([
       'master, b: start with “replicaof a 6379”, but not by changing node.sh:1 for all who share it',
       'a: start without “replicaof”, but not by changing node.sh:1 for all who share it',
     ]);
@@ -382,7 +382,9 @@ describe('a password', () => {
     };
     const next = nextStart(files, PAIR);
     expect(patched(next)).toEqual({ 'compose.yaml': files['compose.yaml'].replace(old, changed) });
-    expect(JSON.stringify({ ...next, patch: { ...next.patch, files: [] } })).not.toMatch(/s3cret|wrong1/);
+    expect(JSON.stringify({ ...next, patch: { ...next.patch, patchedFiles: [] } })).not.toMatch(
+      /s3cret|wrong1/,
+    );
     if (changed.includes('PW')) expect(next.patch?.diff).toMatch(/^\+.*\$\{?PW/m);
   });
 
@@ -393,7 +395,7 @@ describe('a password', () => {
     };
     const next = nextStart(files, PAIR);
     expect(next.patch).toBeUndefined();
-    expect(next.problems[0]?.byHand.map((edit) => render(edit))).toEqual([
+    expect(next.problems[0]?.manualSteps.map((edit) => render(edit))).toEqual([
       'replica: in compose.yaml:7, add “--masterauth <password>”',
     ]);
   });
@@ -418,7 +420,7 @@ describe('a password', () => {
     const files = { 'compose.yaml': `${pair([master], [FOLLOWS])}secrets: {m: {file: m.conf}}\n`, ...others };
     const next = nextStart(files, { master: 'master', replica: { role: 'unlinked', keys: 0 } });
     expect(next.patch).toBeUndefined();
-    expect(render(next.problems[0]?.byHand[0] ?? text(''))).toMatch(/add “--masterauth <password>”$/);
+    expect(render(next.problems[0]?.manualSteps[0] ?? text(''))).toMatch(/add “--masterauth <password>”$/);
   });
 
   test('is written into a file that has it already', () => {
@@ -480,7 +482,7 @@ describe('a password', () => {
     const before = pair(['command: --requirepass hunter2'], ['command: --replicaof hunter2 6379']);
     const next = nextStart({ 'compose.yaml': before }, PAIR);
     expect(render(next.problems[0]?.what ?? text(''))).toContain('would look for the master at •••:6379');
-    expect(JSON.stringify({ ...next, patch: { ...next.patch, files: [] } })).not.toContain('hunter2');
+    expect(JSON.stringify({ ...next, patch: { ...next.patch, patchedFiles: [] } })).not.toContain('hunter2');
   });
 
   test('that is the name of a service is masked only where it is the password', () => {
@@ -597,5 +599,7 @@ test('the diff names its files and services, and applies', () => {
     '+    command: redis-server --replicaof master 6379',
     '     restart: always',
   ]);
-  expect(applyPatch(patch?.files[0]?.before ?? '', `${patch?.diff}\n`)).toBe(patch?.files[0]?.after);
+  expect(applyPatch(patch?.patchedFiles[0]?.before ?? '', `${patch?.diff}\n`)).toBe(
+    patch?.patchedFiles[0]?.after,
+  );
 });

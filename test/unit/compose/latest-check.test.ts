@@ -17,5 +17,5 @@ test('a check of files that were saved later is kept, even if an earlier check e
   await second;
   earlier.resolve({ files: ['before the save'] });
   await first;
-  expect(starts.of('shop')).toEqual({ files: ['after the save'] });
+  expect(starts.predictionOf('shop')).toEqual({ files: ['after the save'] });
 });

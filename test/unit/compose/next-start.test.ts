@@ -56,7 +56,7 @@ describe('roles', () => {
 
   test('an old master that has stopped would overwrite the new one, so all roles change together', () => {
     const next = nextStart(watched, { ...AS_STARTED, master: 'stopped', r1: 'master' });
-    expect(next.problems).toMatchObject([{ losesData: true, isPatched: true, places: [{ line: 8 }] }]);
+    expect(next.problems).toMatchObject([{ losesData: true, isPatched: true, filePositions: [{ line: 8 }] }]);
     const { master, r1, r2 } = composeAfter(next).services;
     expect([master, r1, r2].map(({ command }) => command)).toEqual([
       'redis-server --replicaof r1 6379',
@@ -64,7 +64,7 @@ describe('roles', () => {
       'redis-server --replicaof r1 6379',
     ]);
     expect(patched(next)['s.conf']).toBe(MONITOR.replace('master', 'r1'));
-    expect(said(next.patch?.result.outlook).slice(0, 2)).toEqual([
+    expect(said(next.patch?.nextStartAfterPatch.outlook).slice(0, 2)).toEqual([
       'r1 would start as master.',
       's would monitor r1.',
     ]);
@@ -78,7 +78,7 @@ describe('roles', () => {
     const next = nextStart(files, { ...AS_STARTED, master: 'stopped', r1: 'master' });
     expect(next.patch).toBeUndefined();
     expect(render(next.obstacle as Text)).toBe('../s.conf is outside the project, or cannot be written');
-    expect(said(next.problems[0]?.byHand)).toContain(
+    expect(said(next.problems[0]?.manualSteps)).toContain(
       'r1: in compose.yaml:8, remove “--replicaof master 6379”',
     );
   });
@@ -87,7 +87,9 @@ describe('roles', () => {
     const files = { 'compose.yaml': watched['compose.yaml'].replace(/sh -c .*/, '/start.sh') };
     const next = nextStart(files, { ...AS_STARTED, master: 'stopped', r1: 'master' });
     expect(next.patch).toBeUndefined();
-    expect(said(next.problems[0]?.byHand).join()).toContain('make master a replica of the present master');
+    expect(said(next.problems[0]?.manualSteps).join()).toContain(
+      'make master a replica of the present master',
+    );
   });
 
   test('an old master that is in sync may be master again', () => {
@@ -121,7 +123,7 @@ describe('roles', () => {
       { master: 'master', r1: 'replica' },
     );
     expect(next.problems).toMatchObject([{ losesData: true, isPatched: false }]);
-    expect(said(next.problems[0]?.byHand).join()).toContain('volume at /data');
+    expect(said(next.problems[0]?.manualSteps).join()).toContain('volume at /data');
   });
 
   test.each([
@@ -137,7 +139,10 @@ describe('roles', () => {
     const files = { 'compose.yaml': yaml(data('master'), data('r1', FOLLOWS)) };
     const next = nextStart(files, { master: 'master', r1: 'detached' });
     expect(problemsOf(next)).toEqual(['r1 would replicate master again, and lose the data that only it has']);
-    expect(next).toMatchObject({ problems: [{ losesData: true, places: [{ line: 8 }] }], patch: undefined });
+    expect(next).toMatchObject({
+      problems: [{ losesData: true, filePositions: [{ line: 8 }] }],
+      patch: undefined,
+    });
     expect(nextStart(files, { master: 'master', r1: { role: 'detached', keys: 0 } }).problems).toEqual([]);
   });
 
@@ -147,8 +152,8 @@ describe('roles', () => {
     expect(problemsOf(next)).toEqual([
       'master would start empty: with “appendonly yes” it ignores the RDB file, and there is no AOF yet',
     ]);
-    expect(next.problems).toMatchObject([{ losesData: true, places: [{ line: 5 }] }]);
-    expect(said(next.problems[0]?.byHand).join()).toContain('CONFIG SET appendonly yes');
+    expect(next.problems).toMatchObject([{ losesData: true, filePositions: [{ line: 5 }] }]);
+    expect(said(next.problems[0]?.manualSteps).join()).toContain('CONFIG SET appendonly yes');
     expect(said(next.outlook).join()).not.toContain('named volume');
     expect(
       nextStart(files, { master: { role: 'master', appendOnly: true }, r1: 'replica' }).problems,
@@ -162,7 +167,9 @@ describe('roles', () => {
         data('r1', `${FOLLOWS} --requirepass x --masterauth x`),
       ),
     };
-    const evidence = { config: { ...config, masterLogin: { user: undefined, fingerprint: 'print of x' } } };
+    const evidence = {
+      config: { ...config, masterLogin: { user: undefined, passwordFingerprint: 'print of x' } },
+    };
     const next = nextStart(files, { master: { role: 'master', evidence }, r1: 'replica' });
     expect(composeAfter(next).services.master.command).toBe('--requirepass x --masterauth x');
     expect(nextStart(files, { master: 'master', r1: 'replica' }).problems).toEqual([]);
@@ -196,7 +203,7 @@ describe('roles', () => {
     };
     const next = nextStart(files, { master: 'stopped', r1: { role: 'master', appendOnly: true } });
     expect(next.patch).toBeUndefined();
-    expect(said(next.problems[0]?.byHand).at(-1)).toBe(
+    expect(said(next.problems[0]?.manualSteps).at(-1)).toBe(
       'This is not patched, because then master and r1 would wait for each other, unless the “depends_on” between them is reversed.',
     );
   });
@@ -334,7 +341,7 @@ describe('addresses', () => {
     expect(composeAfter(next).networks.back.ipam.config).toEqual([
       { subnet: '10.0.0.0/24', gateway: '10.0.0.1', ip_range: '10.0.0.224/27' },
     ]);
-    expect(next.patch?.result.problems).toEqual([]);
+    expect(next.patch?.nextStartAfterPatch.problems).toEqual([]);
   });
 
   test('a service that others merge does not pass its address on', () => {
@@ -412,7 +419,7 @@ describe('a cluster', () => {
   test('on volumes, in a subnet that Docker chose, is told how to move to its own, and is not patched', () => {
     const next = nextStart({ 'compose.yaml': yaml(...nodes(data)) }, NODES);
     expect(next.patch).toBeUndefined();
-    expect(said(next.problems[0]?.byHand).join('\n')).toMatch(
+    expect(said(next.problems[0]?.manualSteps).join('\n')).toMatch(
       /subnet: ?10.189.114.0\/24.*ipv4_address: 10.189.114.199.*so that they learn their new addresses/s,
     );
   });
@@ -467,12 +474,12 @@ describe('a cluster', () => {
       ['a, b, c would announce “YOUR_IP”, where the other nodes would not find them', true],
       ['init would be given addresses without a host', false],
     ]);
-    expect(said(next.patch?.result.outlook).join()).not.toContain('would create');
+    expect(said(next.patch?.nextStartAfterPatch.outlook).join()).not.toContain('would create');
   });
 
   test('whose creation failed for no known reason may fail again', () => {
     const init = service('init', 'command: redis-cli --cluster create a:6379 b:6379 c:6379 --cluster-yes');
-    const { result } =
+    const { nextStartAfterPatch: result } =
       nextStart({ 'compose.yaml': yaml(...nodes(service), init) }, { ...NODES, init: 'exited' }).patch ?? {};
     expect(said(result?.notChecked)).toEqual(['whether init would succeed (it failed the last time)']);
     expect(said(result?.outlook).join()).not.toContain('would create');
@@ -497,7 +504,9 @@ describe('a cluster', () => {
         'redis-cli -h a -p 6379 cluster info | grep -q cluster_slots_assigned:16384 || redis-cli --cluster create a:6379 b:6379 c:6379 --cluster-replicas 0 --cluster-yes',
       ],
     });
-    expect(said(next.patch?.result.outlook)[0]).toBe('create-cluster would create the cluster anew.');
+    expect(said(next.patch?.nextStartAfterPatch.outlook)[0]).toBe(
+      'create-cluster would create the cluster anew.',
+    );
   });
 
   test('a creation that has failed gets the addresses, the answer and the password that it lacked', () => {
@@ -569,7 +578,7 @@ describe('settings', () => {
     const next = nextStart(files, { master: { role: 'master', evidence }, r1: 'replica' });
     expect(patched(next)['m.conf']).toBe('bind 0.0.0.0\nprotected-mode no\n');
     expect(composeAfter(next).services.master.ports).toEqual(['127.0.0.1:6379:6379']);
-    expect(next.patch?.result.problems).toEqual([]);
+    expect(next.patch?.nextStartAfterPatch.problems).toEqual([]);
   });
 
   test.each([
@@ -657,7 +666,7 @@ describe('settings', () => {
       services: { master: { volumes: ['master-data:/data'] } },
       volumes: { 'master-data': { name: 'n0-0123456789ab', external: true } },
     });
-    expect(said(next.patch?.result.outlook)).toContain('master would load the saved data.');
+    expect(said(next.patch?.nextStartAfterPatch.outlook)).toContain('master would load the saved data.');
   });
 
   test('among users, the login that works now is written', () => {
@@ -667,7 +676,9 @@ describe('settings', () => {
         service('r1', FOLLOWS),
       ),
     };
-    const evidence = { config: { ...config, masterLogin: { user: 'copy', fingerprint: 'print of s3cret' } } };
+    const evidence = {
+      config: { ...config, masterLogin: { user: 'copy', passwordFingerprint: 'print of s3cret' } },
+    };
     const next = nextStart(files, { master: 'master', r1: { role: 'replica', evidence } });
     expect(composeAfter(next).services.r1.command).toBe(
       'redis-server --replicaof master 6379 --masteruser copy --masterauth s3cret',
@@ -697,7 +708,9 @@ describe('what is not known is not claimed', () => {
     const findings = [{ rule: 'protected-mode' as const, nodes: ['t/r1'], what: text('r1 is protected') }];
     const files = { 'compose.yaml': compose(service('r1', 'command: --replicaof localhost 6379')) };
     const { patch } = nextStart(files, { master: 'master', r1: 'replica' }, { findings });
-    expect(said(patch?.result.notChecked)).toEqual(['whether the present problem would happen again']);
+    expect(said(patch?.nextStartAfterPatch.notChecked)).toEqual([
+      'whether the present problem would happen again',
+    ]);
   });
 
   test('several errors that may return are told once, and by their nodes if others are explained', () => {
@@ -787,7 +800,7 @@ describe('what is not known is not claimed', () => {
       undefined,
       'compose.yaml has been changed since the containers were started',
     ]);
-    expect(said(next.problems[0]?.byHand)).toEqual([
+    expect(said(next.problems[0]?.manualSteps)).toEqual([
       'r1: in compose.yaml:6, change “--replicaof mastr 6379” to “--replicaof master 6379”',
     ]);
   });

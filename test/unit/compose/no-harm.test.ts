@@ -17,7 +17,9 @@ const UNCHANGED = { settings: false, role: false };
 
 const loggedIn = (password: string): Running => ({
   role: 'replica',
-  evidence: { config: { ...config, masterLogin: { user: undefined, fingerprint: `print of ${password}` } } },
+  evidence: {
+    config: { ...config, masterLogin: { user: undefined, passwordFingerprint: `print of ${password}` } },
+  },
 });
 
 describe('a running server that contradicts our reading', () => {
@@ -40,7 +42,7 @@ describe('a running server that contradicts our reading', () => {
   });
 
   test('is not needed for a working login to stay: with the master’s settings unknown, nothing is patched', () => {
-    const silent: Running = { role: 'master', evidence: { config: undefined, access: undefined } };
+    const silent: Running = { role: 'master', evidence: { config: undefined, authRules: undefined } };
     const next = nextStart(withLogin, { master: silent, r1: loggedIn('x') });
     expect(next).toMatchObject({ problems: [], patch: undefined });
     expect(said(next.notChecked).join()).toContain('whether r1 could log in');
@@ -178,7 +180,7 @@ describe('a timeout that the owner chose', () => {
   const finding = {
     rule: 'sentinel-timeouts',
     severity: 'info',
-    isChoice: true,
+    isDeliberateSetting: true,
     nodes: ['t/s'],
     remedy: { kind: 'action', repair },
   } as never;
@@ -234,8 +236,8 @@ describe('the machine’s address, which clients outside Docker need', () => {
     (address) => {
       const next = nextStart(project(address), WATCHED, { findings: [...findings] });
       expect(next.patch).toBeUndefined();
-      expect(next.problems).toMatchObject([{ places: [{ name: '.env', line: 2 }] }]);
-      expect(said(next.problems[0]?.byHand)).toEqual([
+      expect(next.problems).toMatchObject([{ filePositions: [{ name: '.env', line: 2 }] }]);
+      expect(said(next.problems[0]?.manualSteps)).toEqual([
         expect.stringMatching(/^Set LAN to an address of this machine/),
       ]);
     },
@@ -273,8 +275,10 @@ test('a replica with another password than its master is named with its variable
   expect(problemsOf(next)).toEqual([
     'r1 would have another password than master, so the sentinels could not log in to both',
   ]);
-  expect(next).toMatchObject({ patch: undefined, problems: [{ places: [{ line: 13 }] }] });
-  expect(said(next.problems[0]?.byHand)).toEqual(['Give REDIS_PASSWORD the same password as master has.']);
+  expect(next).toMatchObject({ patch: undefined, problems: [{ filePositions: [{ line: 13 }] }] });
+  expect(said(next.problems[0]?.manualSteps)).toEqual([
+    'Give REDIS_PASSWORD the same password as master has.',
+  ]);
 });
 
 describe('a server without a password that refuses other containers', () => {
@@ -344,7 +348,7 @@ describe('a server without a password that refuses other containers', () => {
       master: { role: 'master', evidence: { settings: { 'protected-mode': 'no' } } },
     });
     expect(next.patch).toBeUndefined();
-    expect(said(next.problems[0]?.byHand).at(-1)).toContain(
+    expect(said(next.problems[0]?.manualSteps).at(-1)).toContain(
       'then master would accept commands from other machines',
     );
   });

@@ -1,6 +1,6 @@
 import { realpathSync, symlinkSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { withScratchProject } from '../../../src/compose/projects/check-patch';
+import { withTempProjectCopy } from '../../../src/compose/projects/check-patch';
 import { silentLog } from '../../../src/core/model/log';
 import { Folder } from './lint/folder';
 
@@ -10,7 +10,7 @@ test('a resolved path in the scratch copy maps back to the project, even if the 
   const folder = new Folder({ 'real/keep': '' });
   symlinkSync('real', folder.at('link'));
   vi.stubEnv('TMPDIR', folder.at('link'));
-  const path = await withScratchProject(
+  const path = await withTempProjectCopy(
     new Map(),
     ['/shop/src'],
     silentLog,

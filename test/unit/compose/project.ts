@@ -7,7 +7,7 @@ import { readComposeSetup } from '../../../src/compose/setup';
 import type { NodeEvidence } from '../../../src/core/model/observed/evidence/node-evidence';
 import type { NextStartPrediction } from '../../../src/core/model/observed/next-start';
 import type { Finding } from '../../../src/core/model/rules/rule';
-import type { ClusterView, NodeAnswer, NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { ClusterView, NodeSnapshot, PollResult } from '../../../src/core/model/snapshot';
 import { render } from '../../../src/core/model/text';
 import { tracedTextToString } from '../../../src/core/startup/traced';
 import { config, container } from '../../fixtures/offline/broken';
@@ -68,7 +68,7 @@ function imageOf(name: string) {
 }
 
 const machineWith = (files: Files, variables = {}, modified: readonly string[] = []) => ({
-  variables,
+  shellVariables: variables,
   resolve: (folder: string, path: string) => posix.resolve(folder, path),
   read: (file: string): string | undefined => files[posix.relative('/p', file)],
   mayWrite: (file: string) => file.startsWith('/p/'),
@@ -107,18 +107,18 @@ export function nextStart(
     return {
       ...observed(i, answerOf(one, i, present, options.version), { container: { publishedPort: undefined } }),
       ...{ id: `t/${one.name}`, name: one.name, port: one.role === 'sentinel' ? 26_379 : 6379 },
-      ...(one.role === 'sentinel' && { intended: 'sentinel', monitors: ['main'] }),
+      ...(one.role === 'sentinel' && { intendedRole: 'sentinel', monitoredMasterNames: ['main'] }),
       evidence: {
         at: 1,
         ...(one.role === 'sentinel'
-          ? { monitored: [{ name: 'main', quorum, downAfterMs, failoverTimeoutMs: 180_000 }] }
+          ? { monitoredMasters: [{ name: 'main', quorum, downAfterMs, failoverTimeoutMs: 180_000 }] }
           : one.role !== 'stopped' && { config }),
         container: {
           ...container,
           networks: networks.map(({ name }) => ({
             name,
             address: one.role === 'stopped' ? '' : ip,
-            isFixed: false,
+            isStatic: false,
           })),
           mounts: mounts.map(({ kind, source, target }) => ({
             type: kind,
@@ -127,10 +127,10 @@ export function nextStart(
             writable: true,
           })),
         },
-        lookup: {
+        dnsLookup: {
           name: 'master',
           at: 1,
-          blocks: options.doLookupsBlock === 'unknown' ? undefined : (options.doLookupsBlock ?? false),
+          wouldBlock: options.doLookupsBlock === 'unknown' ? undefined : (options.doLookupsBlock ?? false),
         },
         ...one.evidence,
       },
@@ -147,11 +147,11 @@ export function nextStart(
         project: 'p',
         service: service.name,
         imageName: service.image,
-        image,
+        imageDefaults: image,
         startedAt: 1000,
       },
       exitCode: role === 'exited' || role === 'stopped' ? 1 : undefined,
-      created: {
+      createdWith: {
         entrypoint: words('entrypoint') ?? image.entrypoint,
         cmd: words('command') ?? (service.entrypoint ? [] : image.cmd),
         env: [
@@ -166,16 +166,20 @@ export function nextStart(
     projects: [labels],
     containers,
     nodes: snapshots,
-    machine,
+    fileSystem: machine,
     servicesResolvedByCompose: [],
   });
   for (const { node, start } of members) {
-    if (node?.answer.kind !== 'data') continue;
+    if (node?.pollResult.kind !== 'data') continue;
     const written = start.kind === 'server' ? effectiveSetting(start, 'requirepass')?.text : undefined;
     const { password = written } = servers.find(({ name }) => name === node.name) ?? {};
     const passwords = password ? [{ user: 'default', fingerprint: `print of ${password}` }] : [];
-    const access = { unnamed: password ? 'password' : 'open', users: ['default'], passwords };
-    Object.assign(node.evidence ?? {}, { access, ...node.evidence });
+    const access = {
+      defaultUserAccess: password ? 'password' : 'open',
+      users: ['default'],
+      passwordFingerprints: passwords,
+    };
+    Object.assign(node.evidence ?? {}, { authRules: access, ...node.evidence });
   }
   const has = (role: string) => servers.some((one) => one.role === role);
   const shape = has('cluster') ? 'cluster' : has('sentinel') ? 'sentinel' : 'replication';
@@ -186,13 +190,13 @@ export function nextStart(
       projects: [labels],
       containers,
       nodes: snapshots,
-      machine: machineWith(files, options.variables, options.modified),
+      fileSystem: machineWith(files, options.variables, options.modified),
       servicesResolvedByCompose: [],
     },
     {
       topology: { ...topology(shape, snapshots), origin: 'discovered' },
       findings: (options.findings ?? []).map(finding),
-      repaired: (options.repaired ?? []).map(finding),
+      repairedFindings: (options.repaired ?? []).map(finding),
       networks: new Map(
         created.networks.map(({ name }) => [
           name,
@@ -200,10 +204,10 @@ export function nextStart(
         ]),
       ),
       hostInterfaces: [{ address: '192.168.1.5', subnet: '192.168.1.5/24' }],
-      runs: new Map(
+      runFactsByNodeId: new Map(
         servers.map(({ name, repaired = [], advised = [], parent }) => [
           `t/${name}`,
-          { repaired, advisedSettings: advised, parentProcess: parent, isFirstRun: true },
+          { repairedSettings: repaired, advisedSettings: advised, parentProcess: parent, isFirstRun: true },
         ]),
       ),
       isConfirmedByCompose: true,
@@ -214,7 +218,7 @@ export function nextStart(
   );
 }
 
-function answerOf(running: Running, i: number, present: number, version = '8.0.2'): NodeAnswer {
+function answerOf(running: Running, i: number, present: number, version = '8.0.2'): PollResult {
   const { role, keys = 10, appendOnly = false, processId, slotsAssigned = 16_384 } = running;
   if (role === 'stopped') return { kind: 'notRunning', since: 1 };
   const cluster = { ...view(`id${i}`, { [`id${i}`]: [[i, i]] }), slotsAssigned } as ClusterView;
@@ -235,13 +239,13 @@ function answerOf(running: Running, i: number, present: number, version = '8.0.2
   return {
     ...answer,
     replication,
-    server: { ...answer.server, version, keys, processId, appendOnlyFile: appendOnly },
+    server: { ...answer.server, version, keyCount: keys, processId, isAofEnabled: appendOnly },
   };
 }
 
 /** The files that the patch changes, by name. */
 export const patched = ({ patch }: NextStartPrediction): Files =>
-  Object.fromEntries((patch?.files ?? []).map(({ name, after }) => [name, after]));
+  Object.fromEntries((patch?.patchedFiles ?? []).map(({ name, after }) => [name, after]));
 
 export const problemsOf = ({ problems }: NextStartPrediction): string[] =>
   problems.map(({ what }) => render(what));

@@ -15,7 +15,7 @@ function projectOf(files: Record<string, string>, existing = ['a']) {
       envFiles: [],
       servicesWithContainers: existing,
     },
-    { variables: {}, resolve: posix.resolve, read: (file) => files[posix.relative('/p', file)] },
+    { shellVariables: {}, resolve: posix.resolve, read: (file) => files[posix.relative('/p', file)] },
   );
 }
 
@@ -74,7 +74,7 @@ describe('a service', () => {
       '.env': 'PW=word',
     }).mounts;
     expect(mount).toMatchObject({ target: '/run/secrets/pw', isSecret: true });
-    expect(tracedTextToString(mount?.content ?? [])).toBe('word');
+    expect(tracedTextToString(mount?.inlineContent ?? [])).toBe('word');
   });
 });
 

@@ -29,10 +29,10 @@ test.each([
 });
 
 const master: Partial<NodeEvidence> = {
-  access: {
-    unnamed: 'password',
+  authRules: {
+    defaultUserAccess: 'password',
     users: ['default', 'repl'],
-    passwords: [
+    passwordFingerprints: [
       { user: 'default', fingerprint: 'print of adminpw1' },
       { user: 'repl', fingerprint: 'print of replpw22' },
     ],
@@ -41,7 +41,7 @@ const master: Partial<NodeEvidence> = {
 };
 
 const sending = (user: string | undefined, password: string) => ({
-  config: { ...config, masterLogin: { user, fingerprint: `print of ${password}` } },
+  config: { ...config, masterLogin: { user, passwordFingerprint: `print of ${password}` } },
 });
 
 test.each([

@@ -10,9 +10,9 @@ test('a patch is not written once another file that Compose has checked it with 
   onTestFinished(() => rm(folder, { recursive: true }));
   const path = join(folder, 'compose.yaml');
   const env = join(folder, '.env');
-  const patch: Pick<ComposePatch, 'files' | 'review'> = {
-    files: [{ path, name: 'compose.yaml', before: 'old', after: 'new' }],
-    review: { isCheckedByCompose: true, otherInputs: [{ path: env, before: 'A=1' }], steps: [] },
+  const patch: Pick<ComposePatch, 'patchedFiles' | 'review'> = {
+    patchedFiles: [{ path, name: 'compose.yaml', before: 'old', after: 'new' }],
+    review: { isCheckedByCompose: true, otherInputFiles: [{ path: env, before: 'A=1' }], rolloutSteps: [] },
   };
   await writeFile(path, 'old');
   await writeFile(env, 'A=2');

@@ -11,7 +11,7 @@ import { render } from '../../../src/core/model/text';
 import { TopologyStore } from '../../../src/core/monitor/store';
 import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
 import { diagnoseWithClientAccess } from '../../../src/diagnosis/findings/diagnose';
-import { describeCheckGaps } from '../../../src/diagnosis/findings/inputs';
+import { describeUncheckedInputs } from '../../../src/diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../../src/diagnosis/findings/verify';
 import { planRepairs } from '../../../src/diagnosis/repair/preview-repairs';
 import { renderDiagnosisMarkdown } from '../../../src/diagnosis/reports/diagnostics-report';
@@ -82,10 +82,21 @@ test('findings and the outlook appear as soon as the learner asks, however long 
 test('status and diagnostics show the symptom, and say that findings are hidden', async () => {
   const { id, app } = lookedAt();
   const diagnosis = await diagnoseWithClientAccess(app, id);
-  const { topology, findings, uncheckedInputs = [], conditions = [], access } = diagnosis;
+  const {
+    topology,
+    findings,
+    uncheckedInputs = [],
+    failoverConditions: conditions = [],
+    clientAccess: access,
+  } = diagnosis;
   expect([findings, conditions, access]).toEqual([[], [], undefined]);
   const status = statusLines(
-    { ...diagnosis, name: 'orders', conditions, notChecked: describeCheckGaps(uncheckedInputs) },
+    {
+      ...diagnosis,
+      name: 'orders',
+      failoverConditions: conditions,
+      notChecked: describeUncheckedInputs(uncheckedInputs),
+    },
     true,
   );
   const report = renderDiagnosisMarkdown(topology, findings, {
@@ -105,7 +116,7 @@ test('a repair and a verification are refused with the reason', async () => {
   const refusal = { message: 'Findings are hidden in this exercise' };
   await expect(planRepairs(app, id, {})).rejects.toMatchObject(refusal);
   await expect(
-    verifyAndDiagnose(app, topology, true, { signal: NEVER_ABORTED, step() {} }),
+    verifyAndDiagnose(app, topology, true, { signal: NEVER_ABORTED, reportStep() {} }),
   ).rejects.toMatchObject(refusal);
   expect(findActionRefusal(repairOf(clusterWithHole, ASKED), 'repair')).toBeUndefined();
 });

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { requireTopologyExists } from '../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { waitUntilSafeToRestart } from '../../../src/topologies/apply/rolling-restart/rolling-restart-task';
+import { waitUntilSafeToRestart } from '../../../src/topologies/apply/rolling-restart/rolling-restart-scope';
 import { waitForNodesToLoad } from '../../../src/topologies/nodes/await-loading';
 import { answering, changed, replication } from '../../fixtures/offline/broken';
 import { replica } from '../../fixtures/offline/observed';
@@ -23,7 +23,7 @@ function monitorWithJumps() {
     vi.setSystemTime(Date.now() + 3_600_000);
     return states.shift() ?? linked;
   };
-  return offlineMonitor({ query });
+  return offlineMonitor({ queryNodesOrThrow: query });
 }
 
 test('a rolling restart goes on waiting for a replica when the time of day jumps', async () => {
@@ -31,7 +31,7 @@ test('a rolling restart goes on waiting for a replica when the time of day jumps
 });
 
 test('a replica that has loaded its data gets its time to connect when the time of day jumps', async () => {
-  const operation = { signal: NEVER_ABORTED, step() {} };
+  const operation = { signal: NEVER_ABORTED, reportStep() {} };
   expect(
     await waitForNodesToLoad({ monitor: monitorWithJumps(), topology: linking, operation }, linking.nodes),
   ).toBe(linked);

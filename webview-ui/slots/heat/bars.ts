@@ -2,7 +2,7 @@ import { observedWidthOf } from '../../rendering/measure';
 import { readCanvasPalette, themeRevision } from '../colors';
 import { findSlotRunAt } from '../labels';
 import type { SlotRun } from '../owners';
-import { ribbonView } from '../view';
+import { slotRibbonViewState } from '../view';
 import type { SlotWindow } from '../window';
 import { fullBarValueOf, type SlotMetricValues } from './metric';
 
@@ -12,7 +12,7 @@ const lastDrawInputs = new WeakMap<Element, readonly unknown[]>();
 /** For each bar, the highest value among its slots; negative if none of them is known. */
 export function barPeaks(
   values: readonly number[],
-  { first, count }: SlotWindow,
+  { firstSlot: first, slotCount: count }: SlotWindow,
   barCount: number,
 ): number[] {
   return Array.from({ length: barCount }, (_, bar) => {
@@ -32,8 +32,8 @@ export function drawSlotMetricBars(
 ): void {
   const width = observedWidthOf(canvas.parentElement) ?? 0;
   const scale = globalThis.devicePixelRatio || 1;
-  const { visibleSlots } = ribbonView;
-  const inputs = [heat, runs, width, scale, themeRevision(), visibleSlots.first, visibleSlots.count];
+  const { visibleSlots } = slotRibbonViewState;
+  const inputs = [heat, runs, width, scale, themeRevision(), visibleSlots.firstSlot, visibleSlots.slotCount];
   const previousInputs = lastDrawInputs.get(canvas);
   if (width === 0 || (previousInputs && inputs.every((part, i) => part === previousInputs[i]))) return;
   lastDrawInputs.set(canvas, inputs);
@@ -46,7 +46,7 @@ export function drawSlotMetricBars(
   context.scale(scale, scale);
   const colors = readCanvasPalette(canvas);
   const fullScale = fullBarValueOf(heat);
-  const barCount = Math.max(1, Math.min(Math.floor(width / 4), visibleSlots.count));
+  const barCount = Math.max(1, Math.min(Math.floor(width / 4), visibleSlots.slotCount));
   const step = width / barCount;
   barPeaks(heat.valuesBySlot, visibleSlots, barCount).forEach((peak, bar) => {
     const isUnknown = peak < 0;
@@ -57,9 +57,9 @@ export function drawSlotMetricBars(
     context.globalAlpha = share > 0 ? (colors.outline ? 1 : 0.5 + 0.3 * share) : 0.35;
     const run = findSlotRunAt(
       runs,
-      visibleSlots.first + Math.floor(((bar + 0.5) * visibleSlots.count) / barCount),
+      visibleSlots.firstSlot + Math.floor(((bar + 0.5) * visibleSlots.slotCount) / barCount),
     );
-    context.fillStyle = share > 0 && run?.owner ? colors.shardColor(run.shardIndex) : colors.dim;
+    context.fillStyle = share > 0 && run?.owner ? colors.shardColor(run.shardIndex) : colors.dimText;
     context.fillRect(
       Math.round(bar * step),
       BARS_HEIGHT_PX - barHeight,

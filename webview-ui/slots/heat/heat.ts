@@ -4,15 +4,15 @@ import type { PageCallResult } from '../../../src/protocol';
 import type { PageActions, RenderContext } from '../../state/render-context';
 import {
   availableRibbonModes,
-  type RibbonMode,
   type SlotMetricValues,
+  type SlotRibbonMode,
   type SlotStatsState,
   slotMetricValuesOf,
 } from './metric';
 import { ExtensionPoller, SLOT_STATS_POLL_INTERVAL_MS } from './poller';
 
 const statsPoller = new ExtensionPoller(isSlotStats);
-let chosenMode: RibbonMode | undefined;
+let chosenMode: SlotRibbonMode | undefined;
 
 /** Delay between queries until the user chooses a metric: each answer has 16,384 rows. ms */
 const BACKGROUND_POLL_INTERVAL_MS = 10_000;
@@ -27,7 +27,7 @@ export function countConsoleWrite(): void {
   consoleWriteCounts.total++;
 }
 
-async function querySlotStats(ask: PageActions['request']): Promise<PageCallResult> {
+async function querySlotStats(ask: PageActions['callExtension']): Promise<PageCallResult> {
   const { total } = consoleWriteCounts;
   const result = await ask({ name: 'slotStats' });
   consoleWriteCounts.includedInStats = total;
@@ -36,11 +36,11 @@ async function querySlotStats(ask: PageActions['request']): Promise<PageCallResu
 
 /** The heat shown in this render. */
 export interface SlotHeatmapView {
-  readonly mode: RibbonMode;
+  readonly mode: SlotRibbonMode;
   /** Whether the user asked for it. Only then is it explained, and the busiest slots are listed. */
   readonly isChosenByUser: boolean;
-  readonly choices: readonly RibbonMode[];
-  readonly setMode: (mode: RibbonMode) => void;
+  readonly availableModes: readonly SlotRibbonMode[];
+  readonly setMode: (mode: SlotRibbonMode) => void;
   /** The chosen metric and its data; undefined while only owners are shown. */
   readonly metricView:
     | {
@@ -55,7 +55,7 @@ export interface SlotHeatmapView {
 /** Undefined if no server has statistics per slot. Only queries the servers while a metric is shown. */
 export function pollSlotHeatmapView(context: RenderContext): SlotHeatmapView | undefined {
   const hasSlotStats = !isReadOnly(context.snapshot) && supportsSlotStats(context.snapshot);
-  const { request, redraw } = context.pageActions;
+  const { callExtension: request, redraw } = context.pageActions;
   // Servers that others run get no expensive command unasked.
   const mode = chosenMode ?? (context.snapshot.origin === 'created' ? 'keys' : 'owners');
   const isOutdated = mode === 'keys' && consoleWriteCounts.includedInStats < consoleWriteCounts.total;
@@ -72,7 +72,7 @@ export function pollSlotHeatmapView(context: RenderContext): SlotHeatmapView | u
   return {
     mode,
     isChosenByUser: chosenMode !== undefined,
-    choices: availableRibbonModes(state, mode),
+    availableModes: availableRibbonModes(state, mode),
     setMode: (newMode) => {
       chosenMode = newMode;
       redraw();

@@ -14,7 +14,7 @@ export function busiestSlotsTable(
   runs: readonly SlotRun[],
   redraw: () => void,
 ): VNodeChild {
-  const busiestSlots = heat?.top.filter(({ value }) => value / heat.sum >= MIN_SHARE) ?? [];
+  const busiestSlots = heat?.busiestSlots.filter(({ value }) => value / heat.sum >= MIN_SHARE) ?? [];
   if (!heat || busiestSlots.length === 0) return undefined;
   const headings = [t('Busiest slots'), t('Owner'), ribbonModeLabel(heat.metric), t('Share of all')];
   return el(

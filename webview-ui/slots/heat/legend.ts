@@ -34,12 +34,12 @@ function statusText(stats: SlotStatsState, heat: SlotMetricValues | undefined): 
   if (stats.kind === 'asking') return t('Reading slot statistics…');
   if (stats.kind === 'refused') return t('Slot statistics could not be read: {0}', stats.why);
   if (heat) return undefined;
-  return stats.current.silent.length > 0 && Object.keys(stats.current.metrics).length === 0
+  return stats.current.mastersWithoutStats.length > 0 && Object.keys(stats.current.metrics).length === 0
     ? undefined
     : t('Two samples are needed, so the first values appear in {0} s', SLOT_STATS_POLL_INTERVAL_MS / 1000);
 }
 
-function legend({ metric, top }: SlotMetricValues): string {
+function legend({ metric, busiestSlots: top }: SlotMetricValues): string {
   const [hottest] = top;
   if (!hottest) return metric === 'keys' ? t('No slot holds a key.') : t('No slot is active.');
   const maxValue = formatMetricValue(metric, hottest.value);
@@ -51,7 +51,7 @@ function legend({ metric, top }: SlotMetricValues): string {
 }
 
 const missingStatsWarnings = ({ current }: Extract<SlotStatsState, { kind: 'told' }>): VNode[] =>
-  current.silent.map(({ node, why }) =>
+  current.mastersWithoutStats.map(({ node, why }) =>
     el(
       'p',
       { key: `silent ${node}` },

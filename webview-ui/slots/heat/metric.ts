@@ -13,14 +13,14 @@ import type { PollState } from './poller';
 export type SlotStatsState = PollState<SlotStats>;
 
 /** What the ribbon shows: owners alone, or also a metric. */
-export type RibbonMode = 'owners' | SlotMetric;
+export type SlotRibbonMode = 'owners' | SlotMetric;
 
 /** The values of all slots for one metric. */
 export interface SlotMetricValues {
   readonly metric: SlotMetric;
   /** By slot; negative if unknown. */
   readonly valuesBySlot: readonly number[];
-  readonly top: readonly { readonly slot: number; readonly value: number }[];
+  readonly busiestSlots: readonly { readonly slot: number; readonly value: number }[];
   /** Total over all slots. */
   readonly sum: number;
 }
@@ -49,23 +49,23 @@ function computeMetricValues(
       ? counts
       : slotRatesPerSecond(previousCounts, counts, current.at - (previous?.at ?? 0));
   const sum = valuesBySlot.reduce((all, n) => all + Math.max(n, 0), 0);
-  return { metric, valuesBySlot, sum, top: hottestSlots(valuesBySlot, MAX_HOT_SLOTS) };
+  return { metric, valuesBySlot, sum, busiestSlots: hottestSlots(valuesBySlot, MAX_HOT_SLOTS) };
 }
 
 /** A key or two in each slot must not look like a full cluster. */
 const MIN_KEYS_SCALE = 10;
 
 /** The value of a bar of full height. */
-export const fullBarValueOf = ({ metric, top }: SlotMetricValues): number =>
+export const fullBarValueOf = ({ metric, busiestSlots: top }: SlotMetricValues): number =>
   Math.max(top[0]?.value ?? 0, metric === 'keys' ? MIN_KEYS_SCALE : 0);
 
 /** The available choices: key counts always, other metrics only if the servers are configured to collect them. */
-export function availableRibbonModes(stats: SlotStatsState, mode: RibbonMode): readonly RibbonMode[] {
+export function availableRibbonModes(stats: SlotStatsState, mode: SlotRibbonMode): readonly SlotRibbonMode[] {
   const reportedMetrics = stats.kind === 'told' ? stats.current.metrics : {};
   return ['owners', ...SLOT_METRICS.filter((m) => m === 'keys' || m === mode || m in reportedMetrics)];
 }
 
-export function ribbonModeLabel(mode: RibbonMode): string {
+export function ribbonModeLabel(mode: SlotRibbonMode): string {
   switch (mode) {
     case 'owners':
       return t('Owners');

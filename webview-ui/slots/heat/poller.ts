@@ -19,16 +19,16 @@ type Query = () => Promise<PageCallResult>;
  * call `keepPolling`; without that call the polling ends.
  */
 export class ExtensionPoller<T> {
-  readonly #isAnswer: (value: unknown) => value is T;
+  readonly #isReply: (value: unknown) => value is T;
   #state: PollState<T> = INITIAL_STATE;
-  #lastAnswer: T | undefined;
+  #lastReply: T | undefined;
   #shouldKeepPolling = false;
   #isQuerying = false;
   #intervalMs = SLOT_STATS_POLL_INTERVAL_MS;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(isAnswer: (value: unknown) => value is T) {
-    this.#isAnswer = isAnswer;
+  constructor(isReply: (value: unknown) => value is T) {
+    this.#isReply = isReply;
   }
 
   get state(): PollState<T> {
@@ -51,7 +51,7 @@ export class ExtensionPoller<T> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#state = INITIAL_STATE;
-    this.#lastAnswer = undefined;
+    this.#lastReply = undefined;
   }
 
   async #poll(query: Query, redraw: () => void): Promise<void> {
@@ -71,11 +71,11 @@ export class ExtensionPoller<T> {
 
   #onResult(result: PageCallResult): void {
     if (!result.ok) this.#state = { kind: 'refused', why: result.message };
-    else if (!this.#isAnswer(result.value))
+    else if (!this.#isReply(result.value))
       this.#state = { kind: 'refused', why: t('the reply is malformed') };
     else {
-      this.#state = { kind: 'told', current: result.value, previous: this.#lastAnswer };
-      this.#lastAnswer = result.value;
+      this.#state = { kind: 'told', current: result.value, previous: this.#lastReply };
+      this.#lastReply = result.value;
     }
   }
 }

@@ -4,7 +4,7 @@ import type { SlotHeatmapView } from './heat';
 import { ribbonModeLabel } from './metric';
 
 /** Switches between owners alone and the available metrics. */
-export function ribbonModeSwitch({ choices, mode, setMode }: SlotHeatmapView): VNode {
+export function ribbonModeSwitch({ availableModes: choices, mode, setMode }: SlotHeatmapView): VNode {
   return el(
     'div',
     { class: 'filters', role: 'group', 'aria-label': t('Ribbon content'), key: 'heat-switch' },

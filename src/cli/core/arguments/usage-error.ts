@@ -10,18 +10,18 @@ interface UsageErrorOptions {
   /** The values that could be given, such as the masters. */
   readonly choices?: Text | undefined;
   /** The arguments of a command that works. */
-  readonly example: readonly string[];
+  readonly exampleArgs: readonly string[];
   readonly remedies?: readonly FailureRemedy[];
 }
 
 /** A command is wrong or incomplete in a way that only its topology or its other options show. */
 export class UsageError extends Failure {
   /** The line that ends the error. */
-  readonly example: string;
+  readonly exampleLine: string;
 
-  constructor(what: Text, { why, choices, example, remedies }: UsageErrorOptions) {
+  constructor(what: Text, { why, choices, exampleArgs: example, remedies }: UsageErrorOptions) {
     super(what, { why, next: choices, remedies });
-    this.example = exampleSentence(formatCommandArgs(example));
+    this.exampleLine = exampleSentence(formatCommandArgs(example));
   }
 }
 

@@ -36,9 +36,9 @@ interface ParsedLine {
   readonly command: Command | undefined;
   readonly options: readonly Option[];
   readonly operands: readonly string[];
-  readonly values: ReadonlyMap<string, string>;
+  readonly optionValues: ReadonlyMap<string, string>;
   /** The option whose value comes next. */
-  readonly open: Option | undefined;
+  readonly optionAwaitingValue: Option | undefined;
 }
 
 function parseWords(program: Command, words: readonly string[]): ParsedLine {
@@ -59,7 +59,7 @@ function parseWords(program: Command, words: readonly string[]): ParsedLine {
       options = [...(command?.options ?? []), ...program.options];
     }
   }
-  return { command, options, operands, values: optionValues, open: pendingOption };
+  return { command, options, operands, optionValues, optionAwaitingValue: pendingOption };
 }
 
 const splitAtEquals = (word: string): string[] => /^(--[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [word];
@@ -86,7 +86,7 @@ async function allCandidates(
   prefix: string,
   listNames: ListTopologyNames,
 ): Promise<readonly string[]> {
-  const { command, options, operands, values, open: pendingOption } = parsed;
+  const { command, options, operands, optionValues: values, optionAwaitingValue: pendingOption } = parsed;
   if (!pendingOption && prefix.startsWith('-'))
     return options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])));
   if (!pendingOption && !command) return COMMAND_NAMES;

@@ -46,16 +46,16 @@ async function printCandidates(program: Command): Promise<void> {
 const listTopologyNames: ListTopologyNames = async (engine, needsMasters) => {
   const app = createApplication({ engine, discoversTopologies: true, startsBuiltInEngine: false }, silentLog);
   try {
-    await app.monitor.relist();
+    await app.monitor.relistTopologies();
     await Promise.race([
-      needsMasters ? listTopologies(app) : relistAllEngines(app.sessions),
+      needsMasters ? listTopologies(app) : relistAllEngines(app.engineSessions),
       sleep(DISCOVERY_TIMEOUT_MS),
     ]);
-    return app.sessions.topologies.map(({ topology: { name, nodes } }) => ({
+    return app.engineSessions.topologies.map(({ topology: { name, nodes } }) => ({
       name,
       nodes: nodes.map((node) => ({
         name: node.name,
-        role: node.intended === 'sentinel' ? node.intended : observedRole(node),
+        role: node.intendedRole === 'sentinel' ? node.intendedRole : observedRole(node),
       })),
     }));
   } finally {

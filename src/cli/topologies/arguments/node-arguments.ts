@@ -12,7 +12,7 @@ import { chooseNodeForExample, toUsageErrorIfNodeUnresolved } from './wrong-node
 
 interface NodeOperands {
   readonly name: string | undefined;
-  readonly nodes: readonly string[];
+  readonly nodeNames: readonly string[];
 }
 
 type NodeCommandHandler<Nodes = readonly string[]> = (
@@ -35,7 +35,7 @@ function findTopologyOfNode(
 /** If a topology and a node have the same name, the topology wins. */
 async function resolveOperands(
   invocation: CliInvocation,
-  { name: topologyOrNodeName, nodes }: NodeOperands,
+  { name: topologyOrNodeName, nodeNames: nodes }: NodeOperands,
 ): Promise<[TopologySnapshot, readonly string[]]> {
   const [firstNode] = nodes;
   if (topologyOrNodeName === undefined) {
@@ -92,7 +92,11 @@ export const createNodeCommandAction =
       command,
       topologyOrNodeName,
       (invocation) =>
-        runNodeCommandHandler(invocation, { name: topologyOrNodeName, nodes: [nodeArgs].flat() }, handler),
+        runNodeCommandHandler(
+          invocation,
+          { name: topologyOrNodeName, nodeNames: [nodeArgs].flat() },
+          handler,
+        ),
       traits,
     );
 
@@ -117,6 +121,6 @@ function missingNodeError(
 ): UsageError {
   return new UsageError(text('“{0}” needs a node', command.name()), {
     choices: nodesListSentence(nodes),
-    example: [command.name(), topologyOrNodeName, chooseNodeForExample(nodes)?.name ?? 'NODE'],
+    exampleArgs: [command.name(), topologyOrNodeName, chooseNodeForExample(nodes)?.name ?? 'NODE'],
   });
 }

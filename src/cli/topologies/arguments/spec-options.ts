@@ -20,7 +20,7 @@ import { type BringUpRequest, withAuthForPassword } from '../../../topologies/up
 import { PASSWORD_OPTIONS_TEXT } from '../../core/arguments/password';
 import { UsageError } from '../../core/arguments/usage-error';
 import type { CliInvocation } from '../../core/invocation';
-import { collectRepeated, parseWholeNumber } from '../../core/options';
+import { collectRepeatedOption, parseWholeNumber } from '../../core/options';
 
 /** The clients of a cluster run on this machine, or in containers if its nodes may be on several machines. */
 export const defaultClientFields = (shape: unknown, engine = ''): TopologyFields =>
@@ -103,7 +103,7 @@ export const withSpecOptions = (command: Command): Command =>
     .option(
       '--seed <path>',
       'an RDB or append-only file, or a folder with them, whose data a new topology starts with; repeatable',
-      collectRepeated,
+      collectRepeatedOption,
     )
     .option('--set <field=value>', 'any other field of a topology file; repeatable', collectSetOption);
 
@@ -153,7 +153,7 @@ export async function buildUpRequest(
     const requestedFields = adaptFieldsToShape(optionFields, optionFields.shape);
     return {
       spec: specWithDefaults(withAuthForPassword(requestedFields, password), source.name, engine),
-      asked: requestedFields,
+      requestedFields,
       ports: portRequirementsOf(requestedFields),
       password,
       seed: seedDataFromFields(optionFields),
@@ -170,9 +170,9 @@ export async function buildUpRequest(
   );
   return {
     spec: specFromFields(mergedFields, spec.name),
-    asked: requestedOptionFields,
+    requestedFields: requestedOptionFields,
     ports: portRequirementsOf(requestedOptionFields, fields),
-    mark: uriHash,
+    fileUriHash: uriHash,
     password,
     seed: seedDataFromFields(mergedFields, 'seed' in optionFields ? undefined : source.file),
     file: { path: source.file, fields: mergedFields },
@@ -197,7 +197,9 @@ function assertOptionsFitShape(command: Command, { shape }: TopologyFields): voi
     // The arguments of a user's program may hold secrets.
     const example =
       command.name() === 'run' ? ['run', ...flags, '--', 'npm', 'test'] : ['up', ...command.args, ...flags];
-    throw new UsageError(text('{0} needs --shape {1}', `${option.long}`, requiredShape), { example });
+    throw new UsageError(text('{0} needs --shape {1}', `${option.long}`, requiredShape), {
+      exampleArgs: example,
+    });
   }
 }
 

@@ -13,14 +13,14 @@ function findNodeWithClosestName(name: string, nodes: readonly NodeSnapshot[]): 
   const names = nodes.flatMap((node) => [
     node.name,
     node.container?.name ?? [],
-    node.container?.service ?? [],
+    node.container?.composeService ?? [],
   ]);
   return findNodesByName(nodes, closestWord(name, names.flat()) ?? name)[0];
 }
 
 /** For an example: the node that is least likely to be missed. */
 export const chooseNodeForExample = (nodes: readonly NodeSnapshot[]): NodeSnapshot | undefined =>
-  nodes.findLast(({ intended, container }) => container && intended !== 'sentinel') ?? nodes[0];
+  nodes.findLast(({ intendedRole: intended, container }) => container && intended !== 'sentinel') ?? nodes[0];
 
 const noSuchNodeMessage = (flag: string, name: string): Text =>
   text('There is no node {0} for {1}', name, flag);
@@ -48,7 +48,7 @@ export function toUsageErrorIfNodeUnresolved(
     {
       why,
       choices: next,
-      example: exampleArgsOf(
+      exampleArgs: exampleArgsOf(
         command,
         parts.with(parts.indexOf(wrongPart), { ...wrongPart, value: suggestedNode.name }),
       ),
@@ -102,12 +102,15 @@ export function checkMasterOptions(
   const firstInvalid = masterOptions.find(({ fault }) => fault);
   if (!firstInvalid?.fault || masters.length === 0) return { parts, error: undefined };
   // A node whose container was removed gets different advice elsewhere.
-  if (topology.missing?.nodes.some(({ name }) => name === firstInvalid.value))
+  if (topology.missingParts?.nodes.some(({ name }) => name === firstInvalid.value))
     return { parts, error: undefined };
   const example = exampleArgsOf(command, parts);
   return {
     parts,
-    error: new UsageError(firstInvalid.fault, { choices: mastersListSentence(masters), example }),
+    error: new UsageError(firstInvalid.fault, {
+      choices: mastersListSentence(masters),
+      exampleArgs: example,
+    }),
   };
 }
 

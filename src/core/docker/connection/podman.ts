@@ -12,7 +12,7 @@ const nonPodmanEngines = new WeakSet<Engine>();
 
 /** Whether the engine is Podman. Call it within a request. */
 export async function isPodman(engine: Engine, abortSignal: AbortSignal): Promise<boolean> {
-  if (engine.endpoint.members || engine.dockerVersion !== undefined || nonPodmanEngines.has(engine))
+  if (engine.endpoint.swarmCandidates || engine.dockerVersion !== undefined || nonPodmanEngines.has(engine))
     return false;
   const ping = { method: 'GET', path: '/_ping', isStream: true, statusCodes: { 200: true }, abortSignal };
   // A proxy may pass on only some requests. Docker's API works with every engine.
@@ -58,7 +58,7 @@ export function dialModem<T = unknown>(modem: Modem, options: Parameters<Modem['
  * given the address of a stopped one, and a replaced container would lose it. So on Podman, a label records it.
  * JSON: the fixed addresses by network id. A later network of the same name may have another subnet.
  */
-const FIXED_ADDRESSES_LABEL = 'redis-topology-lab.fixed-addresses';
+const STATIC_ADDRESSES_LABEL = 'redis-topology-lab.fixed-addresses';
 
 /**
  * Podman gives a container a new MAC address at each start, and does not announce it. Its peers and the host would send
@@ -68,35 +68,35 @@ const macAddressFor = (address: string): string =>
   ['02', '42', ...address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
 
 /** Adds the label and MAC addresses to the options of a new container, if it needs them. Call it within a request. */
-export async function withPodmanFixedAddressLabel(
+export async function withPodmanStaticAddressLabel(
   engine: Engine,
   options: Dockerode.ContainerCreateOptions,
   abortSignal: AbortSignal,
 ): Promise<Dockerode.ContainerCreateOptions> {
-  const fixedEndpoints = Object.entries(options.NetworkingConfig?.EndpointsConfig ?? {}).filter(
+  const staticEndpoints = Object.entries(options.NetworkingConfig?.EndpointsConfig ?? {}).filter(
     ([, endpoint]) => endpoint.IPAMConfig?.IPv4Address,
   );
-  if (fixedEndpoints.length === 0 || !(await isPodman(engine, abortSignal))) return options;
+  if (staticEndpoints.length === 0 || !(await isPodman(engine, abortSignal))) return options;
   const addresses: Record<string, string | undefined> = {};
   const EndpointsConfig = { ...options.NetworkingConfig?.EndpointsConfig };
-  for (const [name, endpoint] of fixedEndpoints) {
+  for (const [name, endpoint] of staticEndpoints) {
     const address = endpoint.IPAMConfig?.IPv4Address ?? '';
     addresses[(await engine.docker.getNetwork(name).inspect()).Id] = address;
     EndpointsConfig[name] = { ...endpoint, MacAddress: endpoint.MacAddress || macAddressFor(address) };
   }
   return {
     ...options,
-    Labels: { ...options.Labels, [FIXED_ADDRESSES_LABEL]: JSON.stringify(addresses) },
+    Labels: { ...options.Labels, [STATIC_ADDRESSES_LABEL]: JSON.stringify(addresses) },
     NetworkingConfig: { EndpointsConfig },
   };
 }
 
 /** Puts the recorded addresses where Docker reports them, in a listed or inspected container. */
-export function withPodmanFixedAddresses<T extends Dockerode.ContainerInfo | Dockerode.ContainerInspectInfo>(
+export function withPodmanStaticAddresses<T extends Dockerode.ContainerInfo | Dockerode.ContainerInspectInfo>(
   container: T,
   labels: Readonly<Record<string, string>> | undefined,
 ): T {
-  const label = labels?.[FIXED_ADDRESSES_LABEL];
+  const label = labels?.[STATIC_ADDRESSES_LABEL];
   const addresses = label === undefined ? undefined : parseJson(label);
   if (!isRecord(addresses)) return container;
   const networks = Object.entries(container.NetworkSettings?.Networks ?? {}).map(([name, network]) => {

@@ -6,10 +6,10 @@ export class SshError extends Error {
   override readonly name = 'SshError';
   readonly code = 'ESSH';
 
-  /** @param status the exit status: 255 if ssh itself failed, otherwise that of the remote program */
+  /** @param exitStatus the exit status: 255 if ssh itself failed, otherwise that of the remote program */
   constructor(
     message: string,
-    readonly status?: number | null,
+    readonly exitStatus?: number | null,
   ) {
     super(message);
   }

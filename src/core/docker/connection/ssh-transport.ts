@@ -34,8 +34,8 @@ const SSH_FAILURE_EXIT_CODE = 255;
  */
 export class SshTransport implements EngineTransport {
   /** Resolves to undefined if a login cannot be shared. */
-  #login: Promise<SharedLogin | undefined> | undefined;
-  #lastLogin: SharedLogin | undefined;
+  #login: Promise<SharedSshConnection | undefined> | undefined;
+  #lastLogin: SharedSshConnection | undefined;
   readonly #limitLogins = pLimit(MAX_CONCURRENT_LOGINS);
 
   constructor(private readonly host: string) {}
@@ -54,15 +54,15 @@ export class SshTransport implements EngineTransport {
     }
   }
 
-  #startLogin(): Promise<SharedLogin | undefined> {
+  #startLogin(): Promise<SharedSshConnection | undefined> {
     const pendingLogin = this.#logIn();
     this.#login = pendingLogin;
     const forget = (): void => this.#forgetLogin(pendingLogin);
-    pendingLogin.then((login) => login?.ended.then(forget), forget);
+    pendingLogin.then((login) => login?.whenEnded.then(forget), forget);
     return pendingLogin;
   }
 
-  #forgetLogin(pendingLogin: Promise<SharedLogin | undefined>): void {
+  #forgetLogin(pendingLogin: Promise<SharedSshConnection | undefined>): void {
     if (this.#login === pendingLogin) this.#login = undefined;
   }
 
@@ -73,21 +73,21 @@ export class SshTransport implements EngineTransport {
   }
 
   async findDisconnectReason(error: unknown): Promise<unknown> {
-    return this.#lastLogin ? this.#lastLogin.reasonFor(error) : error;
+    return this.#lastLogin ? this.#lastLogin.findDisconnectReason(error) : error;
   }
 
-  async #logIn(): Promise<SharedLogin | undefined> {
+  async #logIn(): Promise<SharedSshConnection | undefined> {
     // OpenSSH for Windows cannot share a login.
     if (process.platform === 'win32') return undefined;
     // If the user already shares a login (ControlMaster), it may be the only way in, for example with one-time
     // passwords. ssh uses it automatically.
     if (await sshSucceeds(sshArguments(this.host, [], ['-O', 'check']))) return undefined;
-    const login = new SharedLogin(this.host);
+    const login = new SharedSshConnection(this.host);
     try {
       if (await login.tryForwarding()) return login;
     } catch (error) {
       login.end();
-      if (error instanceof SshError && error.status === SSH_FAILURE_EXIT_CODE) throw error;
+      if (error instanceof SshError && error.exitStatus === SSH_FAILURE_EXIT_CODE) throw error;
     }
     // Either the server does not allow forwarding, or no engine is running. A connection with its own login will tell.
     login.end();
@@ -105,7 +105,7 @@ export class SshTransport implements EngineTransport {
  * A login over which ssh forwards connections to the engine's socket. sshd does not limit how many, whereas a login can
  * run only ten programs at once (MaxSessions).
  */
-class SharedLogin {
+class SharedSshConnection {
   /** Accessible only to the current user: anyone who can connect to an engine controls its machine. */
   readonly #folder = mkdtempSync(join(tmpdir().length < MAX_FOLDER_LENGTH ? tmpdir() : '/tmp', 'ssh-'));
   readonly #controlPath = join(this.#folder, 'control');
@@ -114,7 +114,7 @@ class SharedLogin {
   readonly #ssh: SshStream;
   #connectionCount = 0;
   /** Resolves with the reason when the login has ended. */
-  readonly ended: Promise<Error>;
+  readonly whenEnded: Promise<Error>;
 
   constructor(private readonly host: string) {
     const printHostCommand = socketPathIn(host)
@@ -124,7 +124,7 @@ class SharedLogin {
     this.#ssh = new SshStream(sshArguments(host, [`sh -c '${printHostCommand} && exec cat'`], options));
     const removeFolder = (): void => rmSync(this.#folder, { recursive: true, force: true });
     process.once('exit', removeFolder);
-    this.ended = new Promise((resolve) => {
+    this.whenEnded = new Promise((resolve) => {
       const onEnd = (reason: Error): void => {
         process.off('exit', removeFolder);
         removeFolder();
@@ -158,7 +158,7 @@ class SharedLogin {
     try {
       await once(connection, 'connect');
     } catch (error) {
-      throw await this.reasonFor(error);
+      throw await this.findDisconnectReason(error);
     }
     this.#connectionCount++;
     const checkRefused = (error?: Error): void => {
@@ -175,8 +175,8 @@ class SharedLogin {
   }
 
   /** Why a connection broke: the end of the login, if that was the cause. */
-  reasonFor(error: unknown): Promise<unknown> {
-    return Promise.race([this.ended, sleep(EXIT_REASON_GRACE_MS, error)]);
+  findDisconnectReason(error: unknown): Promise<unknown> {
+    return Promise.race([this.whenEnded, sleep(EXIT_REASON_GRACE_MS, error)]);
   }
 
   end(): void {

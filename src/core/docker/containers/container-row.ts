@@ -19,10 +19,10 @@ export interface ContainerListEntry extends Dockerode.ContainerInfo {
 }
 
 /** A container from the engine's list. */
-export interface ContainerRow extends ContainerNetworking {
+export interface ContainerSummary extends ContainerNetworking {
   readonly imageId?: string | undefined;
   /** Undefined if it is not a node of ours, or if its labels are invalid. */
-  readonly labels: NodeLabels | undefined;
+  readonly nodeLabels: NodeLabels | undefined;
   /** The names of its volumes, and the paths on the engine's host that it mounts. */
   readonly mountSources?: readonly string[];
   /** Its command as one line. May contain secrets: inspect it, but never show or store it. */
@@ -56,7 +56,7 @@ const PODMAN_STATES: ReadonlyMap<string, ContainerState> = new Map([
  * Reads an entry from the engine's container list. Missing fields (engines differ) become undefined. Names, images, and
  * addresses end up in paths and commands, so values that no real engine would return are discarded.
  */
-export function parseContainerRow(info: ContainerListEntry): ContainerRow {
+export function parseContainerSummary(info: ContainerListEntry): ContainerSummary {
   const rawLabels = info.Labels ?? {};
   const labels = readNodeLabels(rawLabels);
   const [networkName, network] = chooseNetwork(info);
@@ -70,33 +70,33 @@ export function parseContainerRow(info: ContainerListEntry): ContainerRow {
     facts: {
       id: info.Id,
       name: primaryNameOf(info) ?? shortContainerId(info.Id),
-      ...(service && { service }),
+      ...(service && { composeService: service }),
       image: imageProblem(info.Image ?? '') === undefined ? info.Image : (info.ImageID ?? ''),
       state:
         CONTAINER_STATES.find((state) => state === info.State) ?? PODMAN_STATES.get(info.State) ?? 'dead',
       status: info.Status,
       ip: [network?.IPAddress, network?.IPAMConfig?.IPv4Address].find(isIp),
       publishedPort: publishedPort?.PublicPort,
-      publishedOn: [publishedPort?.IP].find(isIp),
+      publishedHostIp: [publishedPort?.IP].find(isIp),
       networkName,
       networkId: network?.NetworkID || undefined,
       gateways: addressesOf(info).flatMap(({ gateway }) => gateway ?? []),
       subnets: Object.values(info.NetworkSettings?.Networks ?? {}).flatMap(({ IPAddress, IPPrefixLen }) =>
         IPAddress && IPPrefixLen ? `${IPAddress}/${IPPrefixLen}` : [],
       ),
-      cutOffFrom: lostNetwork,
+      disconnectedFromNetwork: lostNetwork,
       volumeName: volume?.Name,
-      ...(info.Machine && { machine: info.Machine.Name, machineIsAway: !info.Machine.Responds }),
+      ...(info.Machine && { machine: info.Machine.Name, isMachineUnreachable: !info.Machine.Responds }),
     },
     imageId: info.ImageID,
-    labels,
+    nodeLabels: labels,
     rawLabels,
     addresses: addressesOf(info),
     // A server that is cut off still belongs with those that it will meet again.
     networks: lostNetwork ? [lostNetwork] : Object.keys(info.NetworkSettings?.Networks ?? {}),
     ports: portsOf(info),
     // Podman lists no network mode.
-    hostNetwork:
+    usesHostNetwork:
       info.HostConfig?.NetworkMode === 'host' || info.NetworkSettings?.Networks?.host !== undefined,
     networkContainerId: /^container:([0-9a-f]{64})$/.exec(info.HostConfig?.NetworkMode ?? '')?.[1],
     mountSources: (info.Mounts ?? []).flatMap(({ Name, Source }) => Name || Source || []),
@@ -105,16 +105,16 @@ export function parseContainerRow(info: ContainerListEntry): ContainerRow {
   };
 }
 
-export const isContainerRunningOrPaused = ({ facts }: ContainerRow): boolean =>
+export const isContainerRunningOrPaused = ({ facts }: ContainerSummary): boolean =>
   facts.state === 'running' || facts.state === 'paused';
 
 /** The container whose network the nodes of a topology share (shared-network.ts). */
 export const findSharedNetworkContainer = (
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   topologyId: string,
-): ContainerRow | undefined =>
+): ContainerSummary | undefined =>
   rows.find(
-    ({ labels, rawLabels }) =>
+    ({ nodeLabels: labels, rawLabels }) =>
       !labels && rawLabels[LABEL.topology] === topologyId && LABEL.dataPorts in rawLabels,
   );
 
@@ -128,8 +128,11 @@ export const isAttachedToReplacedNetwork = (
 ): boolean => networkName === name && ![undefined, id, name].includes(networkId);
 
 /** Gives a node that shares a network the ports and the network that the engine lists only for the holder. */
-export function withSharedNetworkFacts(row: ContainerRow, rows: readonly ContainerRow[]): ContainerRow {
-  const { labels, facts } = row;
+export function withNetworkOfNamespaceOwner(
+  row: ContainerSummary,
+  rows: readonly ContainerSummary[],
+): ContainerSummary {
+  const { nodeLabels: labels, facts } = row;
   if (!labels || !sharesNetworkNamespace(labels.spec)) return row;
   const holder = findSharedNetworkContainer(rows, labels.topology);
   const publishedPort = isContainerRunningOrPaused(row)
@@ -141,11 +144,14 @@ export function withSharedNetworkFacts(row: ContainerRow, rows: readonly Contain
       ...facts,
       ip: ANNOUNCED_LOOPBACK,
       publishedPort: publishedPort?.hostPort,
-      publishedOn: publishedPort && holder?.facts.publishedOn,
+      publishedHostIp: publishedPort && holder?.facts.publishedHostIp,
       networkName: holder?.facts.networkName,
       networkId: holder?.facts.networkId,
       gateways: holder?.facts.gateways ?? [],
-      sharedNetwork: { holder: holder?.facts.name ?? networkHolderName(labels.name), ip: holder?.facts.ip },
+      sharedNetwork: {
+        holderName: holder?.facts.name ?? networkHolderName(labels.name),
+        ip: holder?.facts.ip,
+      },
     },
   };
 }
@@ -175,13 +181,13 @@ function lostNetworkOf({ State, HostConfig, NetworkSettings }: Dockerode.Contain
   return mode === 'default' ? 'bridge' : mode;
 }
 
-function addressesOf(info: Dockerode.ContainerInfo): ContainerRow['addresses'] {
+function addressesOf(info: Dockerode.ContainerInfo): ContainerSummary['addresses'] {
   return Object.entries(info.NetworkSettings?.Networks ?? {}).flatMap(([network, { IPAddress, Gateway }]) =>
     IPAddress ? [{ network, ip: IPAddress, gateway: Gateway || undefined }] : [],
   );
 }
 
-function portsOf(info: Dockerode.ContainerInfo): ContainerRow['ports'] {
+function portsOf(info: Dockerode.ContainerInfo): ContainerSummary['ports'] {
   return (info.Ports ?? [])
     .filter((port) => port.Type === 'tcp')
     .map((port) => ({ containerPort: port.PrivatePort, hostPort: port.PublicPort || undefined }));
@@ -198,12 +204,12 @@ function findPublishedPort(
 }
 
 /** The name a container is kept under while another takes its place. */
-export const setAsideContainerName = (name: string, id: string): string =>
+export const replacedContainerName = (name: string, id: string): string =>
   `${name}-before-${shortContainerId(id)}`;
 
 /** A container's name before it was set aside, or undefined if it was not. */
-export function containerNameBeforeSetAside(name: string, id: string): string | undefined {
-  const suffix = setAsideContainerName('', id);
+export function originalNameOfReplacedContainer(name: string, id: string): string | undefined {
+  const suffix = replacedContainerName('', id);
   return name.endsWith(suffix) ? name.slice(0, -suffix.length) : undefined;
 }
 
@@ -223,16 +229,16 @@ export const isPendingReplacementFor = ({ name, state }: ContainerFacts, oldId: 
  * one that was set aside counts until the new one has started.
  */
 export function isDuplicateDuringReplacement(
-  { facts }: ContainerRow,
-  rows: readonly ContainerRow[],
+  { facts }: ContainerSummary,
+  rows: readonly ContainerSummary[],
 ): boolean {
-  const name = containerNameBeforeSetAside(facts.name, facts.id);
+  const name = originalNameOfReplacedContainer(facts.name, facts.id);
   if (name !== undefined) return rows.some((r) => r.facts.name === name && r.facts.state !== 'created');
   return (
     facts.state === 'created' &&
     rows.some(
       (r) =>
-        containerNameBeforeSetAside(r.facts.name, r.facts.id) === facts.name ||
+        originalNameOfReplacedContainer(r.facts.name, r.facts.id) === facts.name ||
         isPendingReplacementFor(facts, r.facts.id),
     )
   );

@@ -9,8 +9,8 @@ import { MAX_TIMER_DELAY_MS } from '../../wait';
 import {
   forceRemoveOnPodman,
   isPodman,
-  withPodmanFixedAddresses,
-  withPodmanFixedAddressLabel,
+  withPodmanStaticAddresses,
+  withPodmanStaticAddressLabel,
 } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
 import { engineErrorMessage, ignoreNotFound, isConflictError, isNotModifiedError } from '../engine-errors';
@@ -30,7 +30,7 @@ interface ContainerOptions {
   /** Shares this container's network instead (id or name). */
   readonly joinNetworkOf?: string;
   /** TCP ports, by default published under the same number. */
-  readonly publish?: readonly {
+  readonly publishedPorts?: readonly {
     readonly port: number;
     readonly hostIp: string;
     readonly hostPort?: number | undefined;
@@ -99,7 +99,7 @@ export function requestCreateContainer(
   timeoutMs = timeLimits.engine,
 ): Promise<string> {
   const send = async (abortSignal: AbortSignal): Promise<string> => {
-    const createOptions = await withPodmanFixedAddressLabel(engine, options, abortSignal);
+    const createOptions = await withPodmanStaticAddressLabel(engine, options, abortSignal);
     return (await engine.docker.createContainer({ ...createOptions, abortSignal })).id;
   };
   return requestEngine(engine, what, send, { timeoutMs });
@@ -107,7 +107,7 @@ export function requestCreateContainer(
 
 function toCreateOptions(options: ContainerOptions): Dockerode.ContainerCreateOptions {
   const { network, volume } = options;
-  const publishedPorts = options.publish ?? [];
+  const publishedPorts = options.publishedPorts ?? [];
   const networkMode = options.joinNetworkOf ? `container:${options.joinNetworkOf}` : network?.name;
   return {
     name: options.name,
@@ -277,7 +277,7 @@ export function inspectContainer(
   const what = text('Container {0} could not be inspected', shortContainerId(id));
   const send = async (abortSignal: AbortSignal): Promise<Dockerode.ContainerInspectInfo> => {
     const info = await engine.docker.getContainer(id).inspect({ abortSignal });
-    return withPodmanFixedAddresses(info, info.Config?.Labels);
+    return withPodmanStaticAddresses(info, info.Config?.Labels);
   };
   return requestEngine(engine, what, send, { signal });
 }

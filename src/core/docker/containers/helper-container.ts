@@ -110,7 +110,7 @@ async function runUntilExit(
  * @param address any address in that network, also one in use
  * @throws Failure
  */
-export async function allowsFixedAddress(
+export async function allowsStaticAddress(
   engine: Engine,
   image: string,
   { name, address }: { readonly name: string; readonly address: string },
@@ -164,7 +164,7 @@ export interface HelperContainerOptions {
 export interface HelperContainer {
   readonly id: string;
   /** Whether its program has exited by itself. */
-  hasEnded(): boolean;
+  hasExited(): boolean;
   /** The end of its program's output. */
   output(): string;
   /** Stops and removes the container. May be called more than once. @throws Failure */
@@ -377,7 +377,7 @@ function createAttachedHelper(engine: Engine, id: string, connection: Duplex): A
   return {
     id,
     output: () => output,
-    hasEnded: () => isClosed,
+    hasExited: () => isClosed,
     closed,
     release,
     disconnect: () => connection.destroy(),

@@ -2,10 +2,10 @@ import type Dockerode from 'dockerode';
 import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
 import { hasTopologyLabLabels, LABEL, withoutInheritedLabels } from '../../stored/labels';
-import { withPodmanFixedAddresses } from '../connection/podman';
+import { withPodmanStaticAddresses } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
 import { isContainerVanishedError, isNotFoundError } from '../engine-errors';
-import { type ContainerRow, parseContainerRow, withSharedNetworkFacts } from './container-row';
+import { type ContainerSummary, parseContainerSummary, withNetworkOfNamespaceOwner } from './container-row';
 
 const MAX_ATTEMPTS = 3;
 
@@ -27,18 +27,21 @@ export async function requestContainerList(
 }
 
 /** The containers that carry our topology label themselves, running or not. @throws Failure, Cancelled. */
-export async function listTopologyContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerRow[]> {
+export async function listTopologyContainers(
+  engine: Engine,
+  signal?: AbortSignal,
+): Promise<ContainerSummary[]> {
   const rows = await listContainers(engine, { label: [LABEL.topology] }, signal);
   return rows.filter(({ rawLabels }) => LABEL.topology in rawLabels);
 }
 
 /** Every container on the engine, running or not. @throws Failure, Cancelled. */
-export function listAllContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerRow[]> {
+export function listAllContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerSummary[]> {
   return listContainers(engine, {}, signal);
 }
 
 /** The helper containers (helper-container.ts) that carry this label themselves. @throws Failure, Cancelled. */
-export async function listHelperContainers(engine: Engine, label: string): Promise<ContainerRow[]> {
+export async function listHelperContainers(engine: Engine, label: string): Promise<ContainerSummary[]> {
   const rows = await listContainers(engine, { label: [LABEL.held, label] });
   return rows.filter(({ rawLabels }) => LABEL.held in rawLabels && label in rawLabels);
 }
@@ -47,19 +50,19 @@ function listContainers(
   engine: Engine,
   filters: Record<string, string[]>,
   signal?: AbortSignal,
-): Promise<ContainerRow[]> {
+): Promise<ContainerSummary[]> {
   const what = text('The containers of "{0}" could not be listed', engine.name);
-  const send = async (abortSignal: AbortSignal): Promise<ContainerRow[]> => {
+  const send = async (abortSignal: AbortSignal): Promise<ContainerSummary[]> => {
     const listEntries = await requestContainerList(engine, { filters, abortSignal });
     const rows = await Promise.all(
       listEntries.map(async (info) => {
-        const row = parseContainerRow(
-          await dropInheritedLabels(engine, withPodmanFixedAddresses(info, info.Labels)),
+        const row = parseContainerSummary(
+          await dropInheritedLabels(engine, withPodmanStaticAddresses(info, info.Labels)),
         );
         return { ...row, createdAt: engine.toLocalTime(row.createdAt) };
       }),
     );
-    return rows.map((row) => withSharedNetworkFacts(row, rows));
+    return rows.map((row) => withNetworkOfNamespaceOwner(row, rows));
   };
   return requestEngine(engine, what, send, { signal });
 }

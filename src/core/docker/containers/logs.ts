@@ -6,7 +6,7 @@ import { type Engine, isBuiltInEngine, requestEngine, requestEngineStream } from
 import { demultiplexToText, StreamDemultiplexer } from '../exec/demux';
 import { inspectContainer } from './containers';
 
-interface LogOptions {
+interface FollowLogsOptions {
   /** How many existing lines to start with. */
   readonly tail: number;
   /** Stops following. */
@@ -22,7 +22,7 @@ interface LogOptions {
  * aborted.
  * @throws Failure if the log cannot be opened or the connection breaks.
  */
-export async function followLogs(engine: Engine, id: string, options: LogOptions): Promise<void> {
+export async function followLogs(engine: Engine, id: string, options: FollowLogsOptions): Promise<void> {
   const { tail, signal } = options;
   const what = text('The log of container {0} could not be read', shortContainerId(id));
   const logOptions = { follow: true as const, stdout: true, stderr: true, tail };

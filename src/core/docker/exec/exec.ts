@@ -175,7 +175,7 @@ class ExecStream extends SocketLike {
  * with an ExecError, since that is where the engine reports it. Destroy the stream to close it.
  * @throws Failure, Cancelled.
  */
-export async function openExec(
+export async function openExecStream(
   engine: Engine,
   id: string,
   cmd: readonly string[],
@@ -207,7 +207,7 @@ export async function execWithStdinCommands(
   commands: readonly string[],
   timeoutMs: number,
 ): Promise<string> {
-  const stream = await openExec(engine, id, cmd, { timeoutMs });
+  const stream = await openExecStream(engine, id, cmd, { timeoutMs });
   stream.write(commands.map((line) => `${line}\n`).join(''));
   return String(await withTimeout(timeoutMs, (timeout) => buffer(addAbortSignal(timeout, stream))));
 }
@@ -226,7 +226,7 @@ export function openExecTunnel(
   port: number,
   host?: string,
 ): Promise<Duplex> {
-  return openExec(engine, containerId, ['sh', '-c', tunnelScript(port, host)]);
+  return openExecStream(engine, containerId, ['sh', '-c', tunnelScript(port, host)]);
 }
 
 /** How long a probe waits for a connection. */
@@ -280,5 +280,5 @@ export function tunnelScript(port: number, host = '127.0.0.1'): string {
  * container is paused meanwhile, it stays open for a second after that. BusyBox's `cat` would lock the pipe while it waits
  * for input (sendfile), so `dd` copies.
  */
-export const lingeringTunnelScript = (port: number, host: string | undefined, seconds: number): string =>
+export const tunnelScriptWithCloseDelay = (port: number, host: string | undefined, seconds: number): string =>
   `{ sleep ${seconds} & dd bs=65536 2>/dev/null; wait; sleep 1; } | { ${tunnelScript(port, host)}; }`;

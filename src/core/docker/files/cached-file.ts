@@ -23,13 +23,13 @@ export async function readContainerFileCached(
   // If this fails, the read below either finds another way to the file, or reports the failure.
   const stat = await statContainerFile(engine, containerId, path).catch(ignoreFailure);
   const key = `${containerId}:${path}`;
-  const version = `${stat?.bytes} ${stat?.changedAt}`;
+  const version = `${stat?.bytes} ${stat?.modifiedAt}`;
   const cached = cache.get(key);
   if (cached?.version === version) return cached.text;
   cache.delete(key);
   const text = (await readRegularFile(engine, containerId, path))?.content.toString('utf8');
   // The server writes by the engine's clock, and we write by ours.
-  const changedAt = stat ? Math.max(stat.changedAt, engine.toLocalTime(stat.changedAt)) : Number.NaN;
+  const changedAt = stat ? Math.max(stat.modifiedAt, engine.toLocalTime(stat.modifiedAt)) : Number.NaN;
   if (text !== undefined && changedAt < cacheableIfChangedBefore) {
     if (cache.size >= MAX_CACHED_FILES) cache.clear();
     cache.set(key, { version, text });

@@ -1,7 +1,7 @@
 import { addAbortSignal, type Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import type { Engine } from '../engine';
-import { execInContainer, openExec } from '../exec/exec';
+import { execInContainer, openExecStream } from '../exec/exec';
 
 /** Allows for files of many gigabytes on a slow connection. */
 const TRANSFER_TIMEOUT_MS = 3_600_000;
@@ -12,9 +12,9 @@ async function withExecStream<T>(
   containerId: string,
   command: readonly string[],
   signal: AbortSignal,
-  useStream: (stream: Awaited<ReturnType<typeof openExec>>) => Promise<T>,
+  useStream: (stream: Awaited<ReturnType<typeof openExecStream>>) => Promise<T>,
 ): Promise<T> {
-  const stream = await openExec(engine, containerId, command, { signal });
+  const stream = await openExecStream(engine, containerId, command, { signal });
   for (const abortSignal of [signal, AbortSignal.timeout(TRANSFER_TIMEOUT_MS)])
     addAbortSignal(abortSignal, stream);
   try {

@@ -224,7 +224,7 @@ interface FileStat {
   readonly bytes: number;
   readonly isFolder: boolean;
   /** In ms since 1970. */
-  readonly changedAt: number;
+  readonly modifiedAt: number;
 }
 
 /** The highest bit of a mode (Go's fs.ModeDir). */
@@ -239,7 +239,7 @@ function requestStat({ engine, containerId, path, signal }: ContainerPath): Prom
     const json = Buffer.from(headers['x-docker-container-path-stat'] ?? '', 'base64').toString();
     const { size, mode, mtime } = JSON.parse(json || '{}') as Record<string, unknown>;
     if (typeof size !== 'number') throw new Error('the engine did not report its size');
-    return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE_BIT, changedAt: Date.parse(String(mtime)) };
+    return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE_BIT, modifiedAt: Date.parse(String(mtime)) };
   };
   return requestEngine(engine, fileReadFailedText(path, containerId), send, { signal });
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { causeOptionsOf, Failure } from '../../model/failure';
 import type { Engine } from '../engine';
-import { openExec } from '../exec/exec';
+import { openExecStream } from '../exec/exec';
 import { fileWriteFailedText } from './files';
 
 /**
@@ -28,7 +28,7 @@ const STEP_TIMEOUT_MS = 120_000;
 /** A file that waits in a container, beside its destination. */
 export interface StagedFile {
   /** Moves it to its destination in one step. @throws Failure */
-  install(): Promise<void>;
+  moveToDestination(): Promise<void>;
   /** Deletes the file, unless it was installed to stay. */
   release(): void;
 }
@@ -50,7 +50,7 @@ export async function stageFileInContainer(
     String(destination.keepAfterRelease),
     suffix,
   ];
-  const shell = await openExec(engine, destination.container, command, { signal });
+  const shell = await openExecStream(engine, destination.container, command, { signal });
   // An error is reported by the next step.
   const replies = shell.on('error', () => {})[Symbol.asyncIterator]();
   const runStep = async (input?: string): Promise<void> => {
@@ -70,7 +70,7 @@ export async function stageFileInContainer(
     await runStep();
     await source.copyTo(`${destination.path}.staged.${suffix}`);
     await runStep('next\n');
-    return { install: () => runStep('next\n'), release };
+    return { moveToDestination: () => runStep('next\n'), release };
   } catch (error) {
     release();
     throw error;

@@ -185,8 +185,8 @@ function withTag(ref: string): string {
 
 interface LayerProgress {
   /** Bytes. */
-  readonly done: number;
-  readonly total: number;
+  readonly downloadedBytes: number;
+  readonly totalBytes: number;
 }
 
 /** Adds up an engine's progress reports for the layers of an image. */
@@ -202,13 +202,13 @@ class PullProgress {
       this.status = status || this.status;
       return;
     }
-    const layer = this.layers.get(id) ?? { done: 0, total: 0 };
+    const layer = this.layers.get(id) ?? { downloadedBytes: 0, totalBytes: 0 };
     if (/^(Download complete|Pull complete|Already exists)$/.test(status)) {
-      this.layers.set(id, { done: layer.total, total: layer.total });
+      this.layers.set(id, { downloadedBytes: layer.totalBytes, totalBytes: layer.totalBytes });
     } else if (status === 'Downloading' && isRecord(line.progressDetail)) {
       const current = bytesIn(line.progressDetail.current);
       const total = bytesIn(line.progressDetail.total);
-      this.layers.set(id, { done: current, total: Math.max(total, current) });
+      this.layers.set(id, { downloadedBytes: current, totalBytes: Math.max(total, current) });
     }
   }
 
@@ -216,8 +216,8 @@ class PullProgress {
   report(): [fraction: number | undefined, what: Text] {
     const sum = (field: keyof LayerProgress): number =>
       this.layers.values().reduce((all, layer) => all + layer[field], 0);
-    const done = sum('done');
-    const total = sum('total');
+    const done = sum('downloadedBytes');
+    const total = sum('totalBytes');
     if (total > 0)
       return [done / total, text('{0} of {1} MB', formatMegabytes(done), formatMegabytes(total))];
     return [undefined, this.status ? text('{0}', this.status) : text('Waiting for the registry')];

@@ -187,7 +187,7 @@ export async function createNetwork(
     Driver: 'bridge',
     Labels: { ...options.labels },
     ...(options.internal && { Internal: true }),
-    ...(options.encrypted && engine.machines.length > 0 && { Options: { encrypted: '' } }),
+    ...(options.encrypted && engine.respondingMachineNames.length > 0 && { Options: { encrypted: '' } }),
     ...(addresses && {
       IPAM: { Driver: 'default', Config: [{ Subnet: addresses.subnet, Gateway: addresses.gateway }] },
     }),
@@ -208,7 +208,7 @@ export async function createNetwork(
  * Cleans up after a timeout, since the engine may have created the network after all. Our network has all our labels.
  */
 async function removeAfterTimeout(engine: Engine, { name, labels }: NetworkOptions): Promise<void> {
-  const hasOurLabelValues = (row: NetworkRow): boolean =>
+  const hasOurLabelValues = (row: NetworkSummary): boolean =>
     Object.entries(labels).every(([key, value]) => row.labels[key] === value);
   const leftovers = (await listTopologyNetworks(engine)).filter(
     (row) => row.name === name && hasOurLabelValues(row),
@@ -280,7 +280,7 @@ export async function reconnectToRecreatedNetwork(
   await connectNetwork(engine, containerId, network, endpoint);
 }
 
-export interface NetworkRow {
+export interface NetworkSummary {
   readonly id: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -306,9 +306,9 @@ export async function removeNetwork(
 }
 
 /** The networks that carry our topology label. @throws Failure, Cancelled. */
-export function listTopologyNetworks(engine: Engine, signal?: AbortSignal): Promise<NetworkRow[]> {
+export function listTopologyNetworks(engine: Engine, signal?: AbortSignal): Promise<NetworkSummary[]> {
   const what = text('The networks of "{0}" could not be listed', engine.name);
-  const send = async (abortSignal: AbortSignal): Promise<NetworkRow[]> => {
+  const send = async (abortSignal: AbortSignal): Promise<NetworkSummary[]> => {
     const rows = await engine.docker.listNetworks({ filters: { label: [LABEL.topology] }, abortSignal });
     return rows.map((row) => ({
       id: row.Id,

@@ -11,7 +11,7 @@ import { text } from '../../model/text';
 import { userActionTitle } from '../../model/user-actions';
 import { buildTopologyLabels, LABEL, type TopologyLabels } from '../../stored/labels';
 import {
-  type ContainerRow,
+  type ContainerSummary,
   findSharedNetworkContainer,
   isContainerRunningOrPaused,
 } from '../containers/container-row';
@@ -46,7 +46,7 @@ export async function createNetworkHolder(
       [LABEL.sentinelPorts]: ports.sentinels.join(','),
     },
     network: { name: network, aliases: [] },
-    publish: [...ports.data, ...ports.sentinels].map((port) => ({ port, hostIp: publishOn })),
+    publishedPorts: [...ports.data, ...ports.sentinels].map((port) => ({ port, hostIp: publishOn })),
   };
   return createContainer(engine, options, signal);
 }
@@ -67,8 +67,8 @@ export async function startNewNetworkHolder(
   return NetworkSettings.Networks?.[network]?.IPAddress || undefined;
 }
 
-const nodesIn = (rows: readonly ContainerRow[], topologyId: string): ContainerRow[] =>
-  rows.filter(({ labels }) => labels?.topology === topologyId);
+const nodesIn = (rows: readonly ContainerSummary[], topologyId: string): ContainerSummary[] =>
+  rows.filter(({ nodeLabels: labels }) => labels?.topology === topologyId);
 
 /**
  * The holder of a topology, if a node that starts now can join the others in its network.
@@ -78,7 +78,7 @@ export async function requireNetworkHolder(
   engine: Engine,
   { topology, name }: TopologyLabels,
   signal?: AbortSignal,
-): Promise<ContainerRow> {
+): Promise<ContainerSummary> {
   const rows = await listTopologyContainers(engine, signal);
   const holder = findSharedNetworkContainer(rows, topology);
   if (!holder)
@@ -102,7 +102,7 @@ export async function requireNetworkHolder(
 }
 
 /** The ports that a holder publishes. */
-export function networkHolderPortsOf({ rawLabels }: ContainerRow): NetworkHolderPorts {
+export function networkHolderPortsOf({ rawLabels }: ContainerSummary): NetworkHolderPorts {
   const portsInLabel = (label: string): number[] => (rawLabels[label]?.match(/\d+/g) ?? []).map(Number);
   return { data: portsInLabel(LABEL.dataPorts), sentinels: portsInLabel(LABEL.sentinelPorts) };
 }
@@ -125,17 +125,19 @@ export async function stopIdleNetworkHolder(engine: Engine, topologyId: string):
  */
 export async function markNodesThatLostSharedNetwork(
   engine: Engine,
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   skippedTopologyIds: ReadonlySet<string>,
-): Promise<ContainerRow[]> {
-  const ids = new Set(rows.flatMap(({ facts, labels }) => (facts.sharedNetwork && labels?.topology) ?? []));
+): Promise<ContainerSummary[]> {
+  const ids = new Set(
+    rows.flatMap(({ facts, nodeLabels: labels }) => (facts.sharedNetwork && labels?.topology) ?? []),
+  );
   for (const id of skippedTopologyIds) ids.delete(id);
   const disconnectedNodes = (
     await Promise.all([...ids].map((id) => findNodesThatLostSharedNetwork(engine, rows, id)))
   ).flat();
   return rows.map((row) =>
     disconnectedNodes.includes(row)
-      ? { ...row, facts: { ...row.facts, cutOffFrom: row.facts.sharedNetwork?.holder } }
+      ? { ...row, facts: { ...row.facts, disconnectedFromNetwork: row.facts.sharedNetwork?.holderName } }
       : row,
   );
 }
@@ -146,9 +148,9 @@ export async function markNodesThatLostSharedNetwork(
  */
 async function findNodesThatLostSharedNetwork(
   engine: Engine,
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   topologyId: string,
-): Promise<ContainerRow[]> {
+): Promise<ContainerSummary[]> {
   const holder = findSharedNetworkContainer(rows, topologyId);
   const nodes = nodesIn(rows, topologyId).filter(isContainerRunningOrPaused);
   if (nodes.length === 0) return [];
@@ -169,7 +171,7 @@ async function findNodesThatLostSharedNetwork(
 }
 
 /** In ms on the engine's clock; undefined if the container is not running now, whatever the list says. */
-async function readRunningSince(engine: Engine, row: ContainerRow): Promise<number | undefined> {
+async function readRunningSince(engine: Engine, row: ContainerSummary): Promise<number | undefined> {
   const state = (await inspectContainer(engine, row.facts.id).catch(ignoreNotFound))?.State;
   return state?.Running || state?.Paused ? Date.parse(state.StartedAt) : undefined;
 }

@@ -38,7 +38,7 @@ export function appliedSpecRecordsIn(allVolumes: readonly VolumeRow[]): Map<stri
 /** Replaces a topology's record. On a Swarm, each of its machines gets a copy. Needs the lock. @throws Failure */
 export async function writeAppliedSpecRecord(
   engine: Engine,
-  { id, name, file, nodes }: TopologySnapshot,
+  { id, name, topologyFileId: file, nodes }: TopologySnapshot,
   record: AppliedSpecRecord,
 ): Promise<void> {
   const oldVolumes = (await listVolumesWithLabel(engine, LABEL.appliedSpec)).filter(
@@ -69,7 +69,7 @@ async function writeAppliedSpecToNodes(
   });
   const file = { path: APPLIED_SPEC_FILE, content, mode: 0o644, uid: 0, gid: 0 };
   const containers = nodes.flatMap(({ container }) =>
-    container && !container.machineIsAway ? container : [],
+    container && !container.isMachineUnreachable ? container : [],
   );
   await Promise.all(
     containers.map(({ id }) => writeContainerFiles(engine, id, DATA_DIR, [file]).catch(ignoreNotFound)),

@@ -30,7 +30,7 @@ const SETTINGS_FILE = 'settings.json';
 
 /** Where a note is kept: with a topology, and beside a container whose image the engine therefore has. */
 export interface ChangeNoteLocation {
-  readonly topology: Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
+  readonly topology: Pick<TopologySnapshot, 'id' | 'name' | 'topologyFileId' | 'origin'>;
   readonly container: Pick<ContainerFacts, 'id' | 'machine'>;
 }
 
@@ -41,7 +41,7 @@ export async function writeChangeNote(
   content: StoredChangeNote,
   savedSettings?: SettingsSavedBeforeRestart,
 ): Promise<TemporaryChangeNote> {
-  const { id: topology, name, file, origin } = location.topology;
+  const { id: topology, name, topologyFileId: file, origin } = location.topology;
   const volume = CHANGE_NOTE_VOLUME_PREFIX + randomUUID().slice(0, 8);
   const labels = {
     // With these, it is removed with the topology.

@@ -18,12 +18,12 @@ import { requireContainer } from '../../model/topology';
 import { isRecord, parseJson } from '../../model/util/json';
 import { buildTopologyLabels, LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
-import type { ContainerRow } from '../containers/container-row';
+import type { ContainerSummary } from '../containers/container-row';
 import { inspectContainer } from '../containers/containers';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readRegularFile } from '../files/files';
-import { PARTITION_LOOPBACK_IP, readNetworkCut } from '../networks/observed-cut';
+import { PARTITION_LOOPBACK_IP, readPartitionRules } from '../networks/partition-rules';
 import { createVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
 import {
   type IndexedContainer,
@@ -60,7 +60,7 @@ export interface PartitionRecord {
   readonly paused: readonly PartitionedNodeRun[];
 }
 
-type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'nodes'>;
+type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'topologyFileId' | 'nodes'>;
 
 const recordVolumeName = (topologyId: string): string => PARTITION_VOLUME_PREFIX + topologyId;
 
@@ -73,7 +73,7 @@ const pauseVolumesIn = (volumes: readonly VolumeRow[], topologyId: string): Volu
 
 const createRecordVolume = (
   engine: Engine,
-  { id: topology, name, file }: OwningTopology,
+  { id: topology, name, topologyFileId: file }: OwningTopology,
   volume: string,
   value: string,
 ) =>
@@ -168,9 +168,9 @@ export const readPartitionRecord = async (
 
 function recordIn(volumes: readonly VolumeRow[], topologyId: string): PartitionRecord | undefined {
   const labelValueOf = (volume: VolumeRow | undefined): unknown => parseJson(volume?.labels[LABEL.partition]);
-  const cut = labelValueOf(volumes.find(({ name }) => name === recordVolumeName(topologyId)));
+  const storedPartition = labelValueOf(volumes.find(({ name }) => name === recordVolumeName(topologyId)));
   const paused = pauseVolumesIn(volumes, topologyId).map(labelValueOf);
-  return isRecord(cut) ? validateRecord({ ...cut, paused }) : undefined;
+  return isRecord(storedPartition) ? validateRecord({ ...storedPartition, paused }) : undefined;
 }
 
 /** Anyone can write labels and files, so an invalid record yields undefined. Its addresses become arguments of a program. */
@@ -250,13 +250,13 @@ export interface PartitionState {
 export async function readPartitions(
   engine: Engine,
   volumes: readonly VolumeRow[],
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   candidateIds = new Set<string>(),
 ): Promise<Map<string, PartitionState>> {
   const partitions = new Map<string, PartitionState>();
   for (const { labels } of volumes) candidateIds.add(labels[LABEL.topology] ?? '');
   for (const topology of candidateIds) {
-    const topologyRows = rows.filter(({ labels }) => labels?.topology === topology);
+    const topologyRows = rows.filter(({ nodeLabels: labels }) => labels?.topology === topology);
     const partitionState = await readPartition(engine, volumes, topologyRows, topology);
     if (partitionState) partitions.set(topology, partitionState);
     else candidateIds.delete(topology);
@@ -267,50 +267,59 @@ export async function readPartitions(
 async function readPartition(
   engine: Engine,
   volumes: readonly VolumeRow[],
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   topology: string,
 ): Promise<PartitionState | undefined> {
-  const containers = rows.map(({ facts, labels }) => ({ id: facts.id, index: labels?.index ?? 0 }));
+  const containers = rows.map(({ facts, nodeLabels: labels }) => ({
+    id: facts.id,
+    index: labels?.index ?? 0,
+  }));
   const recordInVolumes = recordIn(volumes, topology);
   const record = recordInVolumes ?? validateRecord(await readPartitionRecordFromNodes(engine, containers));
   if (!record) return undefined;
-  const rowOf = ({ id }: PartitionedNodeRun): ContainerRow | undefined =>
-    rows.find(({ labels }) => `${topology}/${labels?.node}` === id);
-  const areCut = await Promise.all(
+  const rowOf = ({ id }: PartitionedNodeRun): ContainerSummary | undefined =>
+    rows.find(({ nodeLabels: labels }) => `${topology}/${labels?.node}` === id);
+  const areCutOff = await Promise.all(
     record.nodes.map((node) => isStillCutOff(engine, record, node, rowOf(node)?.facts.id)),
   );
-  const cutOffNodes = record.nodes.filter((_, i) => areCut[i]);
+  const cutOffNodes = record.nodes.filter((_, i) => areCutOff[i]);
   const pausedNodeIds = await findStillWritePausedNodes(engine, record);
   // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
   const nodes = cutOffNodes.length > 0 ? cutOffNodes.map(({ id }) => id) : pausedNodeIds;
   const unhealedPartition = {
     since: record.since,
-    masters: record.masters.map(({ id, stream }) => ({ id, stream })),
+    replaceableMasters: record.masters.map(({ id, stream }) => ({ id, replicationId: stream })),
   };
   if (nodes.length === 0) return { partition: undefined, unhealedPartition, usesBind: false };
   const isComplete = recordInVolumes
     ? volumes.some(({ name }) => name === completeVolumeName(topology))
     : (
-        await Promise.all(cutOffNodes.map((node) => isCutVisibleInContainer(engine, record, rowOf(node))))
+        await Promise.all(
+          cutOffNodes.map((node) => isPartitionVisibleInContainer(engine, record, rowOf(node))),
+        )
       ).every(Boolean);
   const isUnfinished = pausedNodeIds.length > 0 || !isComplete;
   return {
-    partition: { nodes, since: record.since, ...(isUnfinished && { isUnfinished }) },
+    partition: { cutOffNodeIds: nodes, since: record.since, ...(isUnfinished && { isUnfinished }) },
     unhealedPartition,
     usesBind: cutOffNodes.length > 0 && record.bind !== undefined,
   };
 }
 
 /** The copy does not say whether the cut was finished, so the node is asked. One that cannot tell may reach the others. */
-async function isCutVisibleInContainer(
+async function isPartitionVisibleInContainer(
   engine: Engine,
   { bind, blocked }: PartitionRecord,
-  row: ContainerRow | undefined,
+  row: ContainerSummary | undefined,
 ): Promise<boolean> {
-  if (row?.facts.state !== 'running' || !row.labels) return false;
-  const cut = await readNetworkCut(engine, row.facts.id, row.labels.port).catch(ignoreFailure);
-  if (!cut) return false;
-  return bind === undefined ? blocked.every((ip) => cut.blocked.includes(ip)) : cut.usesBind;
+  if (row?.facts.state !== 'running' || !row.nodeLabels) return false;
+  const partitionRules = await readPartitionRules(engine, row.facts.id, row.nodeLabels.port).catch(
+    ignoreFailure,
+  );
+  if (!partitionRules) return false;
+  return bind === undefined
+    ? blocked.every((ip) => partitionRules.blocked.includes(ip))
+    : partitionRules.usesBind;
 }
 
 export function withPartitionState(
@@ -320,13 +329,13 @@ export function withPartitionState(
   if (!partitionState) return topology;
   const nodes = topology.nodes.map((node) =>
     node.container && partitionState.usesBind && isNodeCutOffByPartition(partitionState, node)
-      ? { ...node, container: { ...node.container, loopback: PARTITION_LOOPBACK_IP } }
+      ? { ...node, container: { ...node.container, alternateLoopbackIp: PARTITION_LOOPBACK_IP } }
       : node,
   );
   return {
     ...topology,
     nodes,
     partition: partitionState.partition,
-    unhealed: partitionState.unhealedPartition,
+    unhealedPartition: partitionState.unhealedPartition,
   };
 }

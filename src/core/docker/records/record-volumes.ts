@@ -9,7 +9,7 @@ import { createVolume, listVolumesWithLabel, removeVolume } from '../volumes/vol
 /** Keeps a record in the label of an empty volume. Labels cannot change, so an earlier volume is replaced. @throws Failure */
 export async function writeRecordVolume(
   engine: Engine,
-  { id: topology, name, file, origin }: TopologySnapshot,
+  { id: topology, name, topologyFileId: file, origin }: TopologySnapshot,
   volume: string,
   record: object,
 ): Promise<void> {

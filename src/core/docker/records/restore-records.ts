@@ -28,7 +28,7 @@ export interface RestoreRecord extends UnfinishedRestore {
   readonly creator: string | undefined;
 }
 
-type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
+type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'topologyFileId' | 'origin'>;
 
 async function writeRecord(
   engine: Engine,
@@ -36,7 +36,7 @@ async function writeRecord(
   content: Omit<RestoreRecord, 'volume'>,
 ): Promise<RestoreRecord> {
   const volume = RESTORE_VOLUME_PREFIX + randomUUID().slice(0, 8);
-  const { id: topology, name, file, origin } = owner;
+  const { id: topology, name, topologyFileId: file, origin } = owner;
   const labels = {
     // With these, it is removed with the topology.
     ...(origin === 'created' && buildTopologyLabels({ topology, name, file })),

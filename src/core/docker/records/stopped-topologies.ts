@@ -26,7 +26,7 @@ export async function recordStoppedTopology(
 ): Promise<void> {
   if (
     origin !== 'discovered' ||
-    nodes.some((node) => node.intended !== 'sentinel' && isRunningOrPaused(node))
+    nodes.some((node) => node.intendedRole !== 'sentinel' && isRunningOrPaused(node))
   )
     return;
   await removeStaleStoppedTopologies(engine);

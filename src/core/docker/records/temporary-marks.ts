@@ -13,14 +13,14 @@ import type { TemporaryTopologyState } from '../../model/snapshot';
 import type { TarFile } from '../../model/util/tar-file';
 import { buildTopologyLabels, LABEL, type TopologyLabels } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
-import type { ContainerRow } from '../containers/container-row';
+import type { ContainerSummary } from '../containers/container-row';
 import { removeContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { readContainerFile, writeContainerFiles } from '../files/files';
 import { createVolume, listTopologyVolumes, removeVolume } from '../volumes/volumes';
-import { reuseOffersIn, type TopologyReuseOffer } from './reuse-offers';
-import { readLeasePins } from './run-pins';
+import { idleMarkersIn, type TopologyIdleMarker } from './idle-markers';
+import { readRunMarkerContainers } from './run-pins';
 
 const TEMPORARY_MARKER_FILE = 'temporary';
 
@@ -48,16 +48,17 @@ export const createTemporaryMarkerVolume = (engine: Engine, topology: TopologyLa
 export interface TemporaryTopologyStatus {
   readonly state: TemporaryTopologyState;
   /** Set if it is `reusable`. */
-  readonly offer?: TopologyReuseOffer;
+  readonly idleMarker?: TopologyIdleMarker;
 }
 
 /** Whether a container was created for a run. It may have become part of an ordinary topology since. */
-export const wasCreatedByRunCommand = ({ rawLabels }: ContainerRow): boolean =>
+export const wasCreatedByRunCommand = ({ rawLabels }: ContainerSummary): boolean =>
   rawLabels[LABEL.run] === TEMPORARY_MARKER_FILE;
 
-const nodesCreatedByRunCommand = (rows: readonly ContainerRow[], topology: string): ContainerRow[] =>
+const nodesCreatedByRunCommand = (rows: readonly ContainerSummary[], topology: string): ContainerSummary[] =>
   rows.filter(
-    (row) => row.labels?.topology === topology && wasCreatedByRunCommand(row) && !row.facts.machineIsAway,
+    (row) =>
+      row.nodeLabels?.topology === topology && wasCreatedByRunCommand(row) && !row.facts.isMachineUnreachable,
   );
 
 /**
@@ -68,19 +69,20 @@ const nodesCreatedByRunCommand = (rows: readonly ContainerRow[], topology: strin
  */
 export async function readTemporaryTopologies(
   engine: Engine,
-  listedContainers?: readonly ContainerRow[],
+  listedContainers?: readonly ContainerSummary[],
   listVolumes: (engine: Engine) => Promise<VolumeRow[]> = listTopologyVolumes,
 ): Promise<Map<string, TemporaryTopologyStatus>> {
   // Containers first: the other marks exist before they do.
   const rows = listedContainers ?? (await listTopologyContainers(engine));
-  const [volumes, pins] = await Promise.all([listVolumes(engine), readLeasePins(engine)]);
+  const [volumes, pins] = await Promise.all([listVolumes(engine), readRunMarkerContainers(engine)]);
   const statuses = new Map<string, TemporaryTopologyStatus>();
   for (const { labels } of volumes)
     if (labels[LABEL.run]) statuses.set(labels[LABEL.topology] ?? '', { state: 'abandoned' });
-  for (const offer of reuseOffersIn(volumes)) statuses.set(offer.topology, { state: 'reusable', offer });
+  for (const idleMarker of idleMarkersIn(volumes))
+    statuses.set(idleMarker.topology, { state: 'reusable', idleMarker });
   for (const [id, { state }] of pins)
     statuses.set(id, { state: state === 'disconnected' ? 'abandoned' : 'inUse' });
-  for (const id of new Set(rows.flatMap(({ labels }) => labels?.topology ?? [])))
+  for (const id of new Set(rows.flatMap(({ nodeLabels: labels }) => labels?.topology ?? [])))
     if (!statuses.has(id) && (await allHaveMarkerFile(engine, nodesCreatedByRunCommand(rows, id))))
       statuses.set(id, { state: 'abandoned' });
   return statuses;
@@ -89,7 +91,7 @@ export async function readTemporaryTopologies(
 /** Containers whose file was found not to count. That never changes, and reading a file is expensive for the engine. */
 const unmarkedContainerIds = new Set<string>();
 
-async function allHaveMarkerFile(engine: Engine, nodes: readonly ContainerRow[]): Promise<boolean> {
+async function allHaveMarkerFile(engine: Engine, nodes: readonly ContainerSummary[]): Promise<boolean> {
   const ids = nodes.map(({ facts }) => facts.id);
   if (ids.length === 0 || ids.some((id) => unmarkedContainerIds.has(id))) return false;
   for (const id of ids) {
@@ -117,7 +119,7 @@ export async function removeTemporaryMarkers(engine: Engine, topology: string): 
 }
 
 /** Removes the pin that a killed run has left. The caller holds the topology's lease. @throws Failure */
-export async function removeRunPin(engine: Engine, topology: string): Promise<void> {
-  const pin = (await readLeasePins(engine)).get(topology);
+export async function removeRunMarkerContainer(engine: Engine, topology: string): Promise<void> {
+  const pin = (await readRunMarkerContainers(engine)).get(topology);
   if (pin) await removeContainer(engine, pin.containerId);
 }

@@ -11,7 +11,7 @@ import {
   guessServerFromCommand,
   type ServerCommandGuess,
 } from '../../startup/guess';
-import { findKnownImage, isExportedComposeStartScript, isServerProgram } from '../../startup/images';
+import { findKnownImage, isExportedComposeStartScript, isServerExecutable } from '../../startup/images';
 import { configFileArgOf, isSentinelCommand, type ServerCommand } from '../../startup/server-command';
 import { toUntracedWord } from '../../startup/traced';
 import { isFullyKnownWord } from '../../startup/unknown-text';
@@ -46,10 +46,10 @@ export class ContainerStartReader {
     this.container = {
       command: [Path, ...Args].map(toUntracedWord),
       environment: new Map(env.map(parseEnvAssignment)),
-      folder: Config.WorkingDir || '/',
+      workingDir: Config.WorkingDir || '/',
       image: findKnownImage(Config.Image ?? '', { entrypoint, cmd: Config.Cmd ?? [], env }),
-      isRestart: true,
-      file: (path) => {
+      hasRunBefore: true,
+      fileStateAt: (path) => {
         if (!this.#texts.has(path)) this.#missingPath ??= path;
         const text = this.#texts.get(path);
         // Links and folders have no text either.
@@ -59,13 +59,13 @@ export class ContainerStartReader {
       },
       entryKindAt: () => 'unseen',
       mountAt,
-      isReplaced: (path) => mountAt(path) !== undefined,
+      isImageFileReplaced: (path) => mountAt(path) !== undefined,
     };
   }
 
   /** Undefined also for a folder, which the engine creates in place of a mounted file that does not exist. */
   readonly readFile = (name: string): Promise<string | undefined> => {
-    const path = posix.resolve(this.container.folder, name);
+    const path = posix.resolve(this.container.workingDir, name);
     return getOrCreate(this.#requests, path, async () => {
       const { Id, Config } = this.inspectInfo;
       // The user's tools may replace a file and keep its time.
@@ -97,7 +97,7 @@ export class ContainerStartReader {
    */
   async #readUnwrappedCommand(): Promise<ContainerDefinition['command']> {
     const { command } = this.container;
-    const serverIndex = command.findIndex(({ value }) => isServerProgram(containerBaseName(value)));
+    const serverIndex = command.findIndex(({ value }) => isServerExecutable(containerBaseName(value)));
     if (serverIndex <= 0) return command;
     const isExportedStartScript =
       serverIndex === 2 &&

@@ -34,13 +34,13 @@ export interface ServerStartup {
   /** Whether its command starts a server, rather than something merely related to one. */
   readonly isServer: boolean;
   /** Whether it may start several servers. */
-  readonly mayStartSeveral: boolean;
+  readonly mayStartSeveralServers: boolean;
   readonly isSentinel: boolean;
   /** Whether the container was started just now, and not because it had crashed. */
   readonly isStarting: boolean;
   /** The absolute path of the server's configuration file in the container. Undefined if its command names none. */
   readonly configFile: string | undefined;
-  readonly source: ServerConfigSource;
+  readonly configSource: ServerConfigSource;
   /** Its file's lines, then its options. Contains secrets. */
   readonly directives: readonly ConfigDirective[];
   /** The configured port. If there are two, the one to connect to. */
@@ -51,17 +51,17 @@ export interface ServerStartup {
   readonly expectedPort: number;
   readonly login: Login | undefined;
   /** Its names in its networks. */
-  readonly aliases: readonly string[];
+  readonly networkAliases: readonly string[];
   /** The names that `--link` gives to other containers, for this one alone. */
   readonly links: readonly ContainerLinkAlias[];
   /** The id of the container whose network it shares, if any. */
   readonly networkContainerId?: string | undefined;
   /** The masters in a sentinel's file. */
-  readonly monitors: readonly MonitoredMaster[];
+  readonly monitoredMasters: readonly MonitoredMaster[];
   /** The master that it certainly replicates when it starts. */
-  readonly follows: ServerConfiguration['follows'];
+  readonly replicaOf: ServerConfiguration['replicaOf'];
   /** Like `replicaOf`, or else the master that a script which is not followed seems to give it. */
-  readonly likelyReplicaOf: ServerConfiguration['follows'];
+  readonly likelyReplicaOf: ServerConfiguration['replicaOf'];
   /** Whether a script may write its configuration file, or choose its arguments, at a start. */
   readonly isConfiguredByScript: boolean;
   /** Whether its command does nothing but start the server, through its image's own entry point at most. */
@@ -69,7 +69,7 @@ export interface ServerStartup {
   /** Whether every start gives a sentinel an id, whatever its configuration file has until then. */
   readonly getsSameIdAtStart?: boolean;
   /** The file where a cluster node stores its view of the cluster. */
-  readonly clusterFile: string | undefined;
+  readonly clusterConfigFile: string | undefined;
   /** The file that holds its last snapshot, if it has saved one. */
   readonly snapshotFile: string;
   /** The file that lists the parts of its append-only file, if it has one and is Redis 7 or later. */
@@ -77,7 +77,7 @@ export interface ServerStartup {
   /** How it keeps its data on disk. Undefined unless that, and whether it starts as a replica, are certain. */
   readonly persistence: Persistence | undefined;
   /** Set if its data folder is emptied when it stops, or if its command may have chosen another one. */
-  readonly dataFolder?: 'tmpfs' | 'unknown' | undefined;
+  readonly dataFolderRisk?: 'tmpfs' | 'unknown' | undefined;
   /** With absolute paths in the container. */
   readonly tls: TlsDirectives | undefined;
 }
@@ -103,17 +103,25 @@ export async function readServerStartup(engine: Engine, id: string): Promise<Ser
   const startReader = new ContainerStartReader(engine, inspectInfo);
   const readFile = async (path: string | undefined) => path && (await startReader.readFile(path));
   const knownServer = await startReader.readServerToStart();
-  const { isServer, mayStartSeveral, isSentinel, configFile, options } = await readCommandFacts(
-    startReader,
-    knownServer,
-    env,
-  );
+  const {
+    isServer,
+    mayStartSeveralServers: mayStartSeveral,
+    isSentinel,
+    configFile,
+    options,
+  } = await readCommandFacts(startReader, knownServer, env);
   // Later settings override earlier ones: first the file, then the arguments.
   const file = await readFile(configFile);
   const content = [file ?? '', options].join('\n');
   const currentConfig = parseServerConfiguration(content);
   const nextStartConfig = knownServer && parseServerConfiguration(toConfigText(knownServer));
-  const { folder, clusterFile, snapshotFile, appendOnlyManifest, follows } = nextStartConfig ?? currentConfig;
+  const {
+    dataFolder: folder,
+    clusterConfigFile: clusterFile,
+    rdbFileName: snapshotFile,
+    appendOnlyManifest,
+    replicaOf: follows,
+  } = nextStartConfig ?? currentConfig;
   const areDirectivesKnown = (...names: string[]) =>
     knownServer !== undefined && names.every((name) => isDirectiveKnown(knownServer, name));
   const { tls } = currentConfig;
@@ -122,7 +130,7 @@ export async function readServerStartup(engine: Engine, id: string): Promise<Ser
   const port = tls?.shouldUseTls ? tls.port : nonTlsPort;
   const secondPort = tls?.shouldUseTls ? (nonTlsPort ?? fallbackPort) : tls?.port;
   const resolveInDataFolder = (file: string) =>
-    posix.resolve(knownServer?.folder ?? startReader.container.folder, folder ?? '', file);
+    posix.resolve(knownServer?.workingDir ?? startReader.container.workingDir, folder ?? '', file);
   const networks: readonly (EndpointNames | undefined)[] = Object.values(NetworkSettings.Networks ?? {});
   const tmpfsPaths = [
     ...Object.keys(HostConfig?.Tmpfs ?? {}),
@@ -140,12 +148,12 @@ export async function readServerStartup(engine: Engine, id: string): Promise<Ser
       posix.basename(inspectInfo.Name ?? ''),
       ...(Config.Image ?? '').split(/[/:]/),
       ...aliases,
-      ...currentConfig.monitors.map(({ name }) => name),
+      ...currentConfig.monitoredMasters.map(({ name }) => name),
     ],
   );
   return {
     isServer,
-    mayStartSeveral,
+    mayStartSeveralServers: mayStartSeveral,
     isSentinel,
     isStarting:
       State.Running &&
@@ -153,33 +161,33 @@ export async function readServerStartup(engine: Engine, id: string): Promise<Ser
       Date.now() - engine.toLocalTime(Date.parse(State.StartedAt)) < STARTUP_GRACE_MS,
     configFile,
     directives,
-    source: {
-      service: composeServiceOf({ rawLabels: Config.Labels ?? {} }),
+    configSource: {
+      composeService: composeServiceOf({ rawLabels: Config.Labels ?? {} }),
       entryPoint: [Config.Entrypoint ?? []].flat(),
-      options,
-      file: configFile === undefined ? undefined : { path: configFile, content: file ?? '' },
+      optionsAsConfigLines: options,
+      configFile: configFile === undefined ? undefined : { path: configFile, content: file ?? '' },
     },
     port,
     otherPort: tls?.isTlsOnly ? undefined : secondPort,
     expectedPort: port ?? fallbackPort,
     login,
-    aliases,
+    networkAliases: aliases,
     links: [...(HostConfig?.Links ?? []), ...networks.flatMap((n) => n?.Links ?? [])].map(parseLink),
     networkContainerId: /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '')?.[1],
-    monitors: isSentinel ? currentConfig.monitors : [],
-    follows: areDirectivesKnown('replicaof') ? follows : undefined,
+    monitoredMasters: isSentinel ? currentConfig.monitoredMasters : [],
+    replicaOf: areDirectivesKnown('replicaof') ? follows : undefined,
     likelyReplicaOf: follows?.ip ? follows : undefined,
-    isConfiguredByScript: !knownServer?.command || knownServer.file?.isWrittenByScript === true,
+    isConfiguredByScript: !knownServer?.command || knownServer.configFile?.isWrittenByScript === true,
     runsOnlyServer:
       knownServer?.command !== undefined && !runsMoreThanServer([inspectInfo.Path, ...inspectInfo.Args]),
     getsSameIdAtStart: knownServer !== undefined && setsSentinelId(knownServer),
-    clusterFile: clusterFile && resolveInDataFolder(clusterFile),
+    clusterConfigFile: clusterFile && resolveInDataFolder(clusterFile),
     snapshotFile: resolveInDataFolder(snapshotFile),
     appendOnlyManifest: resolveInDataFolder(appendOnlyManifest),
     persistence: areDirectivesKnown('replicaof', 'appendonly', 'save')
       ? nextStartConfig?.persistence
       : undefined,
-    dataFolder: isTmpfs ? 'tmpfs' : areDirectivesKnown(...DATA_PATH_DIRECTIVES) ? undefined : 'unknown',
+    dataFolderRisk: isTmpfs ? 'tmpfs' : areDirectivesKnown(...DATA_PATH_DIRECTIVES) ? undefined : 'unknown',
     tls: tls && { ...tls, files: withAbsolutePaths(tls.files, resolveInDataFolder) },
   };
 }
@@ -211,7 +219,7 @@ const isDirectiveKnown = ({ directives }: KnownServerStart, name: string): boole
     ({ words }) => canonicalDirectiveName(words[0]?.value ?? '') !== name || words.every(isFullyKnownWord),
   );
 
-const setsSentinelId = ({ directives, file }: KnownServerStart): boolean =>
+const setsSentinelId = ({ directives, configFile: file }: KnownServerStart): boolean =>
   directives.some(
     ({ words: [name, setting, id] }) =>
       `${name?.value} ${setting?.value}`.toLowerCase() === 'sentinel myid' &&
@@ -228,7 +236,10 @@ const toConfigText = ({ directives }: KnownServerStart): string =>
     )
     .join('\n');
 
-type CommandFacts = Pick<ServerStartup, 'isServer' | 'mayStartSeveral' | 'isSentinel' | 'configFile'> & {
+type CommandFacts = Pick<
+  ServerStartup,
+  'isServer' | 'mayStartSeveralServers' | 'isSentinel' | 'configFile'
+> & {
   readonly options: string;
 };
 
@@ -237,7 +248,7 @@ async function readCommandFacts(
   knownServer: KnownServerStart | undefined,
   env: ReadonlyMap<string, string>,
 ): Promise<CommandFacts> {
-  const { image, folder } = startReader.container;
+  const { image, workingDir: folder } = startReader.container;
   const guess = knownServer ? undefined : await startReader.guessServer();
   const command = knownServer?.command ?? guess?.command;
   const bitnami = image?.family === 'bitnami' ? image : undefined;
@@ -252,10 +263,14 @@ async function readCommandFacts(
   const isServer = knownServer !== undefined || guess !== undefined || bitnami !== undefined;
   return {
     isServer,
-    mayStartSeveral: guess?.mayStartSeveral ?? !isServer,
+    mayStartSeveralServers: guess?.mayStartSeveral ?? !isServer,
     isSentinel: knownServer?.isSentinel ?? (isSentinelCommand(command ?? []) || bitnami?.kind === 'sentinel'),
     configFile:
-      bitnami && !configFileArg ? bitnami.configFile : knownServer ? knownServer.file?.path : configFilePath,
+      bitnami && !configFileArg
+        ? bitnami.configFile
+        : knownServer
+          ? knownServer.configFile?.path
+          : configFilePath,
     options: [
       optionsToConfigLines(command ?? []),
       optionsToConfigLines(flags.split(/\s+/).filter(Boolean).map(toUntracedWord)),
@@ -265,13 +280,17 @@ async function readCommandFacts(
 
 /** The server changes to its `dir` before it reads these files, so relative paths start there. */
 function withAbsolutePaths(
-  { authority, own, mutual }: TlsFilePaths,
+  { caCertificate: authority, clientCertificate: own, requiresClientCertificate: mutual }: TlsFilePaths,
   resolvePath: (file: string) => string,
 ): TlsFilePaths {
   return {
-    authority: authority && resolvePath(authority),
-    own: own && { ...own, certificate: resolvePath(own.certificate), key: resolvePath(own.key) },
-    mutual,
+    caCertificate: authority && resolvePath(authority),
+    clientCertificate: own && {
+      ...own,
+      certificate: resolvePath(own.certificate),
+      key: resolvePath(own.key),
+    },
+    requiresClientCertificate: mutual,
   };
 }
 
@@ -325,7 +344,7 @@ function firstVariableValue(env: ReadonlyMap<string, string>, names: readonly st
 export async function readStoredNodeIds(
   engine: Engine,
   containerId: string,
-  { clusterFile, isSentinel, configFile }: ServerStartup,
+  { clusterConfigFile: clusterFile, isSentinel, configFile }: ServerStartup,
 ): Promise<readonly string[]> {
   const [file, idPattern] = isSentinel
     ? [configFile, /^sentinel myid "?([0-9a-f]{40})/m]

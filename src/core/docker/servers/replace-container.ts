@@ -7,10 +7,10 @@ import { text } from '../../model/text';
 import { userActionTitle } from '../../model/user-actions';
 import { buildTopologyLabels, hasTopologyLabLabels } from '../../stored/labels';
 import {
-  containerNameBeforeSetAside,
   isPendingReplacementFor,
+  originalNameOfReplacedContainer,
+  replacedContainerName,
   replacementContainerName,
-  setAsideContainerName,
 } from '../containers/container-row';
 import {
   assertNotAutoRemoved,
@@ -65,7 +65,7 @@ export async function replaceContainer(
   assertNotAutoRemoved(oldContainer);
   const currentName = oldContainer.Name.replace(/^\//, '');
   // A container that was set aside by an interrupted attempt gets its name back.
-  const name = containerNameBeforeSetAside(currentName, oldId) ?? currentName;
+  const name = originalNameOfReplacedContainer(currentName, oldId) ?? currentName;
   await removeUnstartedReplacements(engine, oldId, name);
   const { volume } = changes;
   const newVolumeName = volume && !(await hasVolume(engine, volume.name, signal)) ? volume.name : undefined;
@@ -91,8 +91,8 @@ export async function replaceContainer(
     throwIfCancelled(signal);
     // A volume for one of our nodes gets the topology's labels, so that it is removed along with the topology.
     const nodeRow = volume && (await listTopologyContainers(engine)).find(({ facts }) => facts.id === oldId);
-    if (volume && nodeRow?.labels)
-      await createVolume(engine, { name: volume.name, labels: buildTopologyLabels(nodeRow.labels) });
+    if (volume && nodeRow?.nodeLabels)
+      await createVolume(engine, { name: volume.name, labels: buildTopologyLabels(nodeRow.nodeLabels) });
     const what = text('Container {0} could not be recreated', name);
     const options = {
       name: replacementContainerName(name, oldId),
@@ -101,7 +101,7 @@ export async function replaceContainer(
     createdId = await requestCreateContainer(engine, what, options);
     await copyData(createdId, signal);
     throwIfCancelled(signal);
-    if (!isSetAside) await renameContainer(engine, oldId, setAsideContainerName(name, oldId));
+    if (!isSetAside) await renameContainer(engine, oldId, replacedContainerName(name, oldId));
     isSetAside = true;
     await renameContainer(engine, createdId, name);
     await startServerContainer(engine, createdId);
@@ -117,7 +117,7 @@ export async function replaceContainer(
  * node is left with its volume, from which it is rebuilt.
  * @throws Failure
  */
-export async function recreateInHolderNetwork(engine: Engine, id: string, holderId: string): Promise<void> {
+export async function recreateInSharedNetwork(engine: Engine, id: string, holderId: string): Promise<void> {
   const oldContainer = await inspectContainer(engine, id);
   const name = oldContainer.Name.replace(/^\//, '');
   const baseOptions = cloneCreateOptions(oldContainer, {});
@@ -146,7 +146,7 @@ const rollbackFailure = (name: string, reason: unknown, error: unknown): Failure
 export async function removeSetAsideContainers(engine: Engine, name: string): Promise<void> {
   const rows = await listAllContainers(engine);
   for (const { facts } of rows.filter(
-    (row) => containerNameBeforeSetAside(row.facts.name, row.facts.id) === name,
+    (row) => originalNameOfReplacedContainer(row.facts.name, row.facts.id) === name,
   ))
     await removeContainer(engine, facts.id, undefined, true);
 }
@@ -182,10 +182,10 @@ export interface ContainerChanges {
   /** A named volume to mount, created if it does not exist. */
   readonly volume?: { readonly name: string; readonly target: string };
   /** Makes its current address in its network permanent. */
-  readonly fixedAddress?: boolean;
+  readonly staticAddress?: boolean;
   /** Modules to remove from its configuration file before each start. */
-  readonly modules?: BundledModules;
-  readonly publish?: { readonly port: number; readonly hostIp: string };
+  readonly bundledModules?: BundledModules;
+  readonly portToPublish?: { readonly port: number; readonly hostIp: string };
 }
 
 /** The target in `source:target:options`. On Windows, the source has a colon too, as in `C:/data:/data`. */
@@ -217,7 +217,7 @@ export function cloneCreateOptions(
   const entryPoint = withReplacedArgs(
     typeof Config.Entrypoint === 'string' ? [Config.Entrypoint] : Config.Entrypoint,
   );
-  const { volume, publish, modules } = changes;
+  const { volume, portToPublish: publish, bundledModules: modules } = changes;
   const addedMounts = volume ? [{ Type: 'volume' as const, Source: volume.name, Target: volume.target }] : [];
   const portKey = publish ? `${publish.port}/tcp` : '';
   const binding = publish && { [portKey]: [{ HostIp: publish.hostIp, HostPort: String(publish.port) }] };
@@ -238,7 +238,7 @@ export function cloneCreateOptions(
       Mounts: [...mounts, ...anonymousVolumes, ...addedMounts],
       ...(binding && { PortBindings: { ...HostConfig.PortBindings, ...binding } }),
     },
-    NetworkingConfig: { EndpointsConfig: endpointsOf(oldContainer, changes.fixedAddress === true) },
+    NetworkingConfig: { EndpointsConfig: endpointsOf(oldContainer, changes.staticAddress === true) },
   };
   return changes.image ? withImage(options, changes.image) : options;
 }

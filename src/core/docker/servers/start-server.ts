@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import {
   handlesDuplicateModules,
   modulePathsIn,
-  parseScriptedStart,
+  parseScriptedServerCommand,
   withoutBundledModules,
 } from '../../model/config/bundled-modules';
 import { DATA_CONF_PATH } from '../../model/config/node-paths';
@@ -43,7 +43,7 @@ export async function startServerContainer(engine: Engine, id: string, signal?: 
       engine,
       id,
       modules.configFile,
-      (conf) => withoutBundledModules(conf, modules.from),
+      (conf) => withoutBundledModules(conf, modules.modulePaths),
       signal,
     );
   const node = readNodeLabels(container.Config.Labels ?? {});
@@ -135,12 +135,12 @@ export async function readBundledModules(
   container: Dockerode.ContainerInspectInfo,
   signal?: AbortSignal,
 ): Promise<BundledModules | undefined> {
-  const start = parseScriptedStart([container.Path, ...container.Args]);
+  const start = parseScriptedServerCommand([container.Path, ...container.Args]);
   if (!start || start.scripts.some(handlesDuplicateModules)) return undefined;
   const scripts = await readContainerScripts(engine, container, start.scripts, signal);
   const modulePaths = scripts.some(handlesDuplicateModules) ? [] : scripts.flatMap(modulePathsIn);
   const configFile = posix.resolve(container.Config.WorkingDir || '/', start.configFile);
-  return modulePaths.length === 0 ? undefined : { from: modulePaths, configFile };
+  return modulePaths.length === 0 ? undefined : { modulePaths, configFile };
 }
 
 /**

@@ -26,7 +26,7 @@ const DETACH_TIMEOUT_MS = 25_000;
 
 interface MachineReply<T> {
   readonly machine: SwarmMachine;
-  readonly answer: T;
+  readonly reply: T;
 }
 
 /** Takes the place of dockerode's connection to a single engine. */
@@ -75,7 +75,7 @@ export class SwarmRouter {
       case 'images':
         if (name !== 'json') return this.#sendToAny(request);
         return uniqueById(
-          (await this.sendToAll<Dockerode.ImageInfo[]>(request)).flatMap(({ answer: response }) => response),
+          (await this.sendToAll<Dockerode.ImageInfo[]>(request)).flatMap(({ reply: response }) => response),
         );
       default:
         return this.#sendToAny(request);
@@ -90,7 +90,7 @@ export class SwarmRouter {
     const outcomes = await Promise.allSettled(
       this.machines.map(async (machine) => ({
         machine,
-        answer: (await machine.send(request, timeLimits.engineCheck)) as T,
+        reply: (await machine.send(request, timeLimits.engineCheck)) as T,
       })),
     );
     const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
@@ -170,7 +170,7 @@ export class SwarmRouter {
     const matchesFilter = ({ Labels = {} }: ContainerListEntry) =>
       hasLabels(Labels, request.options as LabelFilter);
     const replies = await this.sendToAll<Dockerode.ContainerInfo[]>(request);
-    for (const { machine, answer: response } of replies) {
+    for (const { machine, reply: response } of replies) {
       machine.containers = [
         ...machine.containers.filter((row) => !matchesFilter(row)),
         ...response.filter(matchesFilter),
@@ -236,7 +236,7 @@ export class SwarmRouter {
 
   async #listVolumes(request: ModemRequest): Promise<{ Volumes: Dockerode.VolumeInspectInfo[] }> {
     const replies = await this.sendToAll<{ Volumes: Dockerode.VolumeInspectInfo[] | null }>(request);
-    return { Volumes: replies.flatMap(({ answer: response }) => response.Volumes ?? []) };
+    return { Volumes: replies.flatMap(({ reply: response }) => response.Volumes ?? []) };
   }
 
   /** Workers list an overlay network for a while after it was removed, so managers are believed. */
@@ -246,7 +246,7 @@ export class SwarmRouter {
     const isReliable = ({ isManager }: SwarmMachine, { Scope }: Dockerode.NetworkInspectInfo): boolean =>
       isManager || !hasManagerReply || Scope !== 'swarm';
     return uniqueById(
-      replies.flatMap(({ machine, answer: response }) => response.filter((one) => isReliable(machine, one))),
+      replies.flatMap(({ machine, reply: response }) => response.filter((one) => isReliable(machine, one))),
     );
   }
 
@@ -268,7 +268,7 @@ export class SwarmRouter {
     const { path, abortSignal } = request;
     // A container's attachment to a network is a task, which the managers keep until its machine reports that it has ended.
     const isAttached = (error: unknown): boolean => engineErrorMessage(error).includes('is in use by task');
-    const retryOptions = { timeoutMs: DETACH_TIMEOUT_MS, everyMs: 250, signal: abortSignal };
+    const retryOptions = { timeoutMs: DETACH_TIMEOUT_MS, intervalMs: 250, signal: abortSignal };
     await retry(() => this.#sendToAny(request), isAttached, retryOptions);
     const managers = this.machines.filter(({ isManager }) => isManager);
     const isListed = (): Promise<boolean | undefined> =>
@@ -279,8 +279,8 @@ export class SwarmRouter {
   /** Each machine knows its own containers in a network, and workers only the networks that they have containers in. */
   async #inspectNetwork(request: ModemRequest): Promise<Dockerode.NetworkInspectInfo | undefined> {
     const replies = await this.sendToAll<Dockerode.NetworkInspectInfo>(request);
-    const containers = replies.map(({ answer: response }) => response.Containers);
-    return replies[0] && { ...replies[0].answer, Containers: Object.assign({}, ...containers) };
+    const containers = replies.map(({ reply: response }) => response.Containers);
+    return replies[0] && { ...replies[0].reply, Containers: Object.assign({}, ...containers) };
   }
 }
 

@@ -1,7 +1,7 @@
 import Dockerode from 'dockerode';
 import type { Failure } from '../../model/failure';
 import type { SwarmMachineInfo } from '../../model/machines';
-import type { AbsentMachine } from '../../model/snapshot';
+import type { UnreachableMachine } from '../../model/snapshot';
 import type { Text } from '../../model/text';
 import type { EngineEndpoint } from '../endpoint';
 import { Engine } from '../engine';
@@ -46,7 +46,7 @@ export class SwarmEngine extends Engine {
     this.#router = router;
   }
 
-  override get members(): readonly Engine[] {
+  override get memberEngines(): readonly Engine[] {
     return this.#router.machines.map(({ engine }) => engine);
   }
 
@@ -54,7 +54,7 @@ export class SwarmEngine extends Engine {
     return [this.portHost, ...this.#router.machines.map(({ address }) => address)];
   }
 
-  override get machines(): readonly string[] {
+  override get respondingMachineNames(): readonly string[] {
     const names = this.#router.machines.filter(({ lastError }) => !lastError).map(({ name }) => name);
     return names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   }
@@ -63,7 +63,7 @@ export class SwarmEngine extends Engine {
     return this.#router.machines;
   }
 
-  override get absentMachines(): readonly AbsentMachine[] {
+  override get unreachableMachines(): readonly UnreachableMachine[] {
     const unresponsiveMachines = this.#router.machines.filter(({ lastError }) => lastError);
     return [
       ...unresponsiveMachines.map(({ name, address }) => ({ name, address, state: 'silent' as const })),

@@ -123,7 +123,7 @@ interface UnfinishedBackup {
 
 export interface BackupList {
   /** Newest first. */
-  readonly saved: readonly Backup[];
+  readonly completed: readonly Backup[];
   readonly unfinished: readonly UnfinishedBackup[];
 }
 
@@ -133,10 +133,10 @@ export interface BackupList {
  * @throws Failure, Cancelled
  */
 export async function listBackups(engine: Engine, signal?: AbortSignal): Promise<BackupList> {
-  return readBackupList(await listBackupVolumes(engine, signal));
+  return backupListIn(await listBackupVolumes(engine, signal));
 }
 
-export function readBackupList(allVolumes: readonly VolumeRow[]): BackupList {
+export function backupListIn(allVolumes: readonly VolumeRow[]): BackupList {
   const volumes = volumesWithLabel(allVolumes, LABEL.saved);
   const backups = volumes.flatMap(({ labels }) => readBackupLabel(labels) ?? []).sort((a, b) => b.at - a.at);
   const completeIds = new Set(backups.map(({ id }) => id));
@@ -150,5 +150,5 @@ export function readBackupList(allVolumes: readonly VolumeRow[]): BackupList {
       topology: labels[LABEL.backupTopologyName] ?? '',
     });
   }
-  return { saved: backups, unfinished: [...unfinishedById.values()] };
+  return { completed: backups, unfinished: [...unfinishedById.values()] };
 }

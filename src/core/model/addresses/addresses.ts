@@ -8,10 +8,10 @@ export interface PublishedAddress {
   /** Host and port in one string. */
   readonly address: string;
   /** The only machine on which this address works; undefined: it works from here too. */
-  readonly onlyOn: string | undefined;
+  readonly onlyOnMachine: string | undefined;
 }
 
-type PublishedPort = Pick<ContainerFacts, 'publishedPort' | 'publishedOn' | 'machine'>;
+type PublishedPort = Pick<ContainerFacts, 'publishedPort' | 'publishedHostIp' | 'machine'>;
 
 /**
  * Where a container's port is published, as seen from this machine; undefined if it is not.
@@ -21,7 +21,11 @@ export function findPublishedAddress(
   engine: string,
   container: PublishedPort | undefined,
 ): PublishedAddress | undefined {
-  const { publishedPort, publishedOn = '', machine = remoteHostOf(engine) } = container ?? {};
+  const {
+    publishedPort,
+    publishedHostIp: publishedOn = '',
+    machine = remoteHostOf(engine),
+  } = container ?? {};
   if (publishedPort === undefined) return undefined;
   const isWildcard = ['', '0.0.0.0', '::'].includes(publishedOn);
   const usesLoopback = isWildcard ? machine === undefined : isLoopback(publishedOn);
@@ -30,7 +34,7 @@ export function findPublishedAddress(
     '',
   );
   const address = `${host.includes(':') ? `[${host}]` : host}:${publishedPort}`;
-  return { host, port: publishedPort, address, onlyOn: usesLoopback ? machine : undefined };
+  return { host, port: publishedPort, address, onlyOnMachine: usesLoopback ? machine : undefined };
 }
 
 /** The host of a remote engine; undefined for one on this machine. */
@@ -74,7 +78,7 @@ export function serverHostInsideContainer(
   port: number,
   container: Partial<ContainerFacts> = {},
 ): string | undefined {
-  const { ip, publishedPort = port, loopback } = container;
+  const { ip, publishedPort = port, alternateLoopbackIp: loopback } = container;
   return ip !== undefined && isLoopback(ip) && publishedPort !== port ? ip : loopback;
 }
 
@@ -87,7 +91,7 @@ export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'ho
 
 /** Whether others use this address for the node. */
 export function isNodeAtAddress(node: NodeSnapshot, ip: string, port: number): boolean {
-  const { name, container, addresses } = node;
+  const { name, container, otherAddresses: addresses } = node;
   if (addresses?.includes(`${ip}:${port}`)) return true;
   return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
 }
@@ -112,7 +116,7 @@ export interface ContainerNetworking {
   /** TCP ports that it publishes or that its image exposes. */
   readonly ports: readonly ContainerPort[];
   /** Has no network of its own: its ports are those of the engine's host. */
-  readonly hostNetwork: boolean;
+  readonly usesHostNetwork: boolean;
   /** The id of the container whose network it shares, if any. */
   readonly networkContainerId?: string | undefined;
 }

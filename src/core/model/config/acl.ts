@@ -33,7 +33,7 @@ export function parseUsersFile(content: string): UserPasswords | undefined {
 
 export interface AclUserOptions {
   readonly shape: TopologyShape;
-  readonly rights: AppRights;
+  readonly appRights: AppRights;
   readonly server: ServerVersion;
   readonly passwords: UserPasswords;
 }
@@ -59,7 +59,7 @@ export const mayRestrictAofLoading = (rules: readonly string[]): boolean =>
  * They go into the configuration file rather than an ACL file because CONFIG REWRITE, which every node runs after a
  * role change, keeps them there, as hashes. Only the password of `app` can be chosen, and so may need quotes.
  */
-export function dataNodeAclLines({ shape, rights, server, passwords }: AclUserOptions): string[] {
+export function dataNodeAclLines({ shape, appRights: rights, server, passwords }: AclUserOptions): string[] {
   const userLine = createUserLineFormatter(passwords);
   return [
     AOF_LOADING_DEFAULT_USER_LINE,
@@ -263,7 +263,7 @@ export function parseServerAuthRules(lines: readonly string[]): ServerAuthRules 
   });
   const defaultUser = users.find(({ name }) => name === 'default');
   return {
-    unnamed: defaultUser === undefined ? 'closed' : defaultUser.open ? 'open' : 'password',
+    defaultUserAccess: defaultUser === undefined ? 'closed' : defaultUser.open ? 'open' : 'password',
     users: users.map(({ name }) => name),
   };
 }

@@ -9,7 +9,7 @@ import type { BundledModules } from '../observed/evidence/engine';
 const SERVER_EXECUTABLE = /(^|\/)(redis|valkey)-server$/;
 
 /** A command that starts a data node's server through scripts, with a configuration file the server can rewrite. */
-interface ScriptedStart {
+interface ScriptedServerCommand {
   /** The words before the server: script names, or a script itself. */
   readonly scripts: readonly string[];
   /** As written in the command; may be relative to the working directory. */
@@ -17,7 +17,7 @@ interface ScriptedStart {
 }
 
 /** Parses a container's command; undefined if no script precedes the server or the server has no configuration file. */
-export function parseScriptedStart(command: readonly string[]): ScriptedStart | undefined {
+export function parseScriptedServerCommand(command: readonly string[]): ScriptedServerCommand | undefined {
   const programIndex = command.findLastIndex((word) => word.endsWith('.sh')) + 1;
   const [program = '', ...args] = command.slice(programIndex);
   // Entry points accept a bare configuration file as "start the server with this file".
@@ -90,7 +90,7 @@ export const removeBundledModulesCommand = (modulePaths: readonly string[], file
  */
 export const moduleCleanupEntryPoint = (
   entryPoint: readonly string[],
-  { from, configFile }: BundledModules,
+  { modulePaths: from, configFile }: BundledModules,
 ): string[] => [
   'sh',
   '-c',

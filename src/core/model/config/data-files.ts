@@ -46,9 +46,9 @@ export function dataFilesOf(
     return [
       {
         setting,
-        place: storageLocation,
+        hostPath: storageLocation,
         machine: container.machine,
-        writes: isWritten && mount?.writable !== false,
+        isWrittenByServer: isWritten && mount?.writable !== false,
       },
     ];
   };

@@ -3,16 +3,19 @@ import { directiveNamesIn, setsDirective } from './directives';
 
 export interface ConfigChange {
   /** Directives whose lines are removed, in lower case. */
-  readonly remove: readonly string[];
+  readonly directivesToRemove: readonly string[];
   /** Lines to append. */
-  readonly add: readonly string[];
+  readonly linesToAdd: readonly string[];
 }
 
-export const changedDirectives = ({ remove, add }: ConfigChange): string[] =>
+export const changedDirectives = ({ directivesToRemove: remove, linesToAdd: add }: ConfigChange): string[] =>
   directiveNamesIn([...remove, ...add]);
 
 /** Keeps all other lines as they are. Applying a change twice gives the same file. */
-export function applyConfigChange(conf: string, { remove, add }: ConfigChange): string {
+export function applyConfigChange(
+  conf: string,
+  { directivesToRemove: remove, linesToAdd: add }: ConfigChange,
+): string {
   const kept = conf.split('\n').filter((line) => !setsDirective(line, remove) && !add.includes(line));
   while (kept.at(-1) === '') kept.pop();
   return [...kept, ...add, ''].join('\n');

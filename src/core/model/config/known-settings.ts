@@ -8,15 +8,15 @@ export const OPEN_ENDED_VALUE_COUNT = 6;
 
 /** The values that at least one version accepts for a setting. */
 export interface SettingSyntax {
-  readonly counts: readonly number[];
+  readonly valueCounts: readonly number[];
   /** Set if the value is one of a fixed list of words. */
-  readonly words?: readonly string[] | undefined;
+  readonly allowedWords?: readonly string[] | undefined;
   /** Set if the value is a number, with or without a unit. */
   readonly isNumber?: boolean | undefined;
   /** The lowest and the highest number that it takes, where the servers say so. */
   readonly range?: readonly number[] | undefined;
   /** Redis up to this version, such as `7.0`, does not have it. */
-  readonly after?: string | undefined;
+  readonly addedAfterVersion?: string | undefined;
 }
 
 /** The newest servers from which the table was made. */
@@ -28,19 +28,19 @@ export const NEWEST_KNOWN_VERSIONS: Readonly<Record<ServerVersion['product'], re
 /** Some settings of later releases, from their documentation. */
 const SETTINGS_OF_LATER_RELEASES: readonly (SettingSyntax & { readonly names: string })[] = [
   {
-    counts: [1],
+    valueCounts: [1],
     isNumber: true,
-    after: '8.8',
+    addedAfterVersion: '8.8',
     names:
       'hash-min-template-entries,hash-max-template-entries,hash-rdb-load-min-template-entries,hash-rdb-load-max-template-entries,hash-rdb-load-template-disassembly-threshold',
   },
   {
-    counts: [1],
-    words: ['no', 'yes'],
-    after: '8.10',
+    valueCounts: [1],
+    allowedWords: ['no', 'yes'],
+    addedAfterVersion: '8.10',
     names: 'bitmap-default-roaring,config-rewrite-source-aware',
   },
-  { counts: [1], after: '8.10', names: 'tls-groups' },
+  { valueCounts: [1], addedAfterVersion: '8.10', names: 'tls-groups' },
 ];
 
 /** The words that a server takes for a setting besides those in the table. */

@@ -9,13 +9,13 @@ export interface ServerStartConfig {
   readonly path: string | undefined;
   readonly content: string;
   /** The options of its command, as configuration lines. They override the file. */
-  readonly options: string;
+  readonly commandLineConfig: string;
   /** False also for a file that is mounted alone, which cannot be replaced. */
   readonly isWritable: boolean;
   /** Whether another node starts with the same file. */
   readonly isSharedWithOtherNode: boolean;
   /** Whether something runs before the server that may write the file. */
-  readonly isScripted: boolean;
+  readonly mayBeWrittenByScript: boolean;
 }
 
 /** Why a restart would undo a change. `uncertain`: it is written to the file, but that may not be enough. */
@@ -37,19 +37,19 @@ export function findConfigSaveObstacle(
       name,
       parseDirectives(lines).filter((words) => words.length > 1),
     )?.join(' ');
-  if (changes.some(({ name, value }) => (settingIn(name, startConfig.options) ?? value) !== value))
+  if (changes.some(({ name, value }) => (settingIn(name, startConfig.commandLineConfig) ?? value) !== value))
     return 'overridden';
-  const fullConfig = `${startConfig.content}\n${startConfig.options}`;
+  const fullConfig = `${startConfig.content}\n${startConfig.commandLineConfig}`;
   const differsFromStartConfig = changes.some(
     ({ name, value }) => (settingIn(name, fullConfig) ?? '') !== value,
   );
   if (startConfig.path === undefined)
-    return differsFromStartConfig || startConfig.isScripted ? 'noFile' : undefined;
+    return differsFromStartConfig || startConfig.mayBeWrittenByScript ? 'noFile' : undefined;
   if (differsFromStartConfig && startConfig.isSharedWithOtherNode) return 'shared';
   if (differsFromStartConfig && !startConfig.isWritable) return 'readOnly';
   const mayBeIncluded =
     directiveLines('include', fullConfig).length > 0 && changes.some(({ value }) => value === '');
-  return startConfig.isScripted || mayBeIncluded ? 'uncertain' : undefined;
+  return startConfig.mayBeWrittenByScript || mayBeIncluded ? 'uncertain' : undefined;
 }
 
 const REMARKS_BY_OBSTACLE: Readonly<Record<ConfigSaveObstacle, Text>> = {

@@ -10,24 +10,27 @@ export interface ServerSettings {
   readonly users: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
-const ROLE_PREFIX = 'role ';
+const ACL_ROLE_KEY_PREFIX = 'role ';
 
 /** Parses ACL LIST. No rule contains a space, and ACL SETUSER joins the words of a selector again. */
 export function parseAclList(lines: readonly string[]): Map<string, string[]> {
   return new Map(
     lines.map((line) => {
       const [kind, name = '', ...rules] = line.split(' ');
-      return [kind === 'role' ? ROLE_PREFIX + name : name, rules];
+      return [kind === 'role' ? ACL_ROLE_KEY_PREFIX + name : name, rules];
     }),
   );
 }
 
 /** A key of {@link ServerSettings.users} as ACL LIST has it: `user NAME` or `role NAME`. */
-export const aclEntryName = (key: string): string => (key.startsWith(ROLE_PREFIX) ? key : `user ${key}`);
+export const aclEntryName = (key: string): string =>
+  key.startsWith(ACL_ROLE_KEY_PREFIX) ? key : `user ${key}`;
 
 /** The keys of the roles that a user with these rules has. */
 export const aclRolesIn = (rules: readonly string[]): string[] =>
-  rules.flatMap((rule) => /^role=(.*)/.exec(rule)?.[1]?.split(',') ?? []).map((name) => ROLE_PREFIX + name);
+  rules
+    .flatMap((rule) => /^role=(.*)/.exec(rule)?.[1]?.split(',') ?? [])
+    .map((name) => ACL_ROLE_KEY_PREFIX + name);
 
 /** ACL SETROLE adds to a role's rules, and has no `reset`. */
 const RESET_ROLE_RULES = ['clearselectors', 'resetkeys', 'resetchannels', 'alldbs', '-@all'];
@@ -39,7 +42,7 @@ const RESET_ROLE_RULES = ['clearselectors', 'resetkeys', 'resetchannels', 'alldb
 export function aclCommandsToMatch(wanted: ServerSettings, current: ServerSettings): [string, string[]][] {
   const steps = differingAclUsers(wanted, current).map((key) => {
     const rules = wanted.users?.get(key);
-    const role = key.startsWith(ROLE_PREFIX) ? key.slice(ROLE_PREFIX.length) : undefined;
+    const role = key.startsWith(ACL_ROLE_KEY_PREFIX) ? key.slice(ACL_ROLE_KEY_PREFIX.length) : undefined;
     if (role === undefined)
       return { key, order: 1, command: rules ? ['SETUSER', key, 'reset', ...rules] : ['DELUSER', key] };
     return rules
@@ -108,13 +111,15 @@ export const turnsPersistenceOff = (name: string, value: string): boolean =>
   (name === 'appendonly' && value === 'no') || (name === 'save' && value === '');
 
 /** Settings that are often meant to set one node apart. */
-const PER_NODE_SETTINGS =
+const MAY_DIFFER_BY_NODE_PATTERN =
   /(replica|slave)-(priority|no-failover|announced)$|^cluster-announce-hostname$|^availability-zone$/;
 
 /** Whether a new node keeps its own value of a setting instead of taking that of its peers. */
 export function shouldSkipCopyingSetting(name: string, peers: readonly ServerSettings[]): boolean {
   if (isIdentitySetting(name)) return true;
-  return PER_NODE_SETTINGS.test(name) && new Set(peers.map(({ config }) => config?.get(name))).size > 1;
+  return (
+    MAY_DIFFER_BY_NODE_PATTERN.test(name) && new Set(peers.map(({ config }) => config?.get(name))).size > 1
+  );
 }
 
 /** Numeric settings that a running server cannot change, with their defaults. */

@@ -4,56 +4,56 @@ import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { keyCountOf } from '../topology';
 import { hasAllStreamWritesOf, provablyHasAllWrites } from './proofs';
-import { dataCopyFromAnswer } from './running-copy';
+import { dataCopyFromReply } from './running-copy';
 
-function applyProofToAnswers(
+function applyProofToReplies(
   proof: typeof provablyHasAllWrites,
-  { answer }: NodeSnapshot,
-  { answer: otherAnswer }: NodeSnapshot,
+  { pollResult }: NodeSnapshot,
+  { pollResult: otherPollResult }: NodeSnapshot,
 ): boolean {
-  if (answer.kind !== 'data' || otherAnswer.kind !== 'data') return false;
-  const copy = dataCopyFromAnswer(answer.server, answer.replication);
-  const otherCopy = dataCopyFromAnswer(otherAnswer.server, otherAnswer.replication);
+  if (pollResult.kind !== 'data' || otherPollResult.kind !== 'data') return false;
+  const copy = dataCopyFromReply(pollResult.server, pollResult.replication);
+  const otherCopy = dataCopyFromReply(otherPollResult.server, otherPollResult.replication);
   // A master normally counts as having its whole stream, since a replica that was asked later may show a higher offset.
   // Against another master, only the offset that it has reported counts.
   const reaches =
-    otherAnswer.replication.role === 'master' ? [...copy.endsAt, ...copy.reaches.slice(1)] : copy.reaches;
-  return proof({ ...copy, reaches }, otherCopy, [...copy.links, ...otherCopy.links]);
+    otherPollResult.replication.role === 'master' ? [...copy.endsAt, ...copy.reaches.slice(1)] : copy.reaches;
+  return proof({ ...copy, reaches }, otherCopy, [...copy.positionLinks, ...otherCopy.positionLinks]);
 }
 
 /** Whether replication ids and offsets prove that a node has every write of another one, deletions included. */
 export const hasAllWritesOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
-  applyProofToAnswers(provablyHasAllWrites, node, other);
+  applyProofToReplies(provablyHasAllWrites, node, other);
 
 /** Whether `other` certainly loses no key by copying `node`. If it has none, it may get back keys that it has deleted. */
 export const hasAllKeysOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
   hasAllWritesOf(node, other) ||
-  (node.answer.kind === 'data' && other.answer.kind === 'data' && keyCountOf(other) === 0);
+  (node.pollResult.kind === 'data' && other.pollResult.kind === 'data' && keyCountOf(other) === 0);
 
 /** A hint: whether a replica still heard from their common master when the other had restarted, never to connect again. */
 export function wasLinkedToMasterLaterThan(
-  { answer }: NodeSnapshot,
-  { answer: otherAnswer }: NodeSnapshot,
+  { pollResult }: NodeSnapshot,
+  { pollResult: otherPollResult }: NodeSnapshot,
 ): boolean {
-  if (answer.kind !== 'data' || otherAnswer.kind !== 'data') return false;
-  const replication = answer.replication;
-  const otherReplication = otherAnswer.replication;
+  if (pollResult.kind !== 'data' || otherPollResult.kind !== 'data') return false;
+  const replication = pollResult.replication;
+  const otherReplication = otherPollResult.replication;
   if (
     replication.role !== 'replica' ||
     otherReplication.role !== 'replica' ||
     otherReplication.linkDownSeconds !== NEVER_LINKED
   )
     return false;
-  const silentSeconds = replication.linkDownSeconds ?? replication.lastIoSeconds ?? NEVER_LINKED;
+  const secondsSinceMasterContact = replication.linkDownSeconds ?? replication.lastIoSeconds ?? NEVER_LINKED;
   const haveSameMaster =
     replication.masterHost === otherReplication.masterHost &&
     replication.masterPort === otherReplication.masterPort;
-  const { uptimeSeconds } = otherAnswer.server;
+  const { uptimeSeconds } = otherPollResult.server;
   return (
     haveSameMaster &&
-    silentSeconds !== NEVER_LINKED &&
+    secondsSinceMasterContact !== NEVER_LINKED &&
     uptimeSeconds !== undefined &&
-    silentSeconds < uptimeSeconds
+    secondsSinceMasterContact < uptimeSeconds
   );
 }
 
@@ -62,16 +62,16 @@ const NEVER_LINKED = -1;
 
 /** Whether it is known which of two nodes is further along in their replication stream. */
 export const haveComparableOffsets = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
-  applyProofToAnswers(hasAllStreamWritesOf, a, b) || applyProofToAnswers(hasAllStreamWritesOf, b, a);
+  applyProofToReplies(hasAllStreamWritesOf, a, b) || applyProofToReplies(hasAllStreamWritesOf, b, a);
 
 /** Whether two nodes have ever been in the same replication stream, as far as they remember. */
 export function shareReplicationHistory(
-  a: Pick<NodeSnapshot, 'answer'>,
-  b: Pick<NodeSnapshot, 'answer'>,
+  a: Pick<NodeSnapshot, 'pollResult'>,
+  b: Pick<NodeSnapshot, 'pollResult'>,
 ): boolean {
-  const idsOf = ({ answer }: Pick<NodeSnapshot, 'answer'>): string[] =>
-    answer.kind === 'data'
-      ? [answer.replication.replicationId, answer.replication.former?.id ?? []].flat()
+  const idsOf = ({ pollResult }: Pick<NodeSnapshot, 'pollResult'>): string[] =>
+    pollResult.kind === 'data'
+      ? [pollResult.replication.replicationId, pollResult.replication.formerHistory?.id ?? []].flat()
       : [];
   return idsOf(a).some((id) => idsOf(b).includes(id));
 }
@@ -79,7 +79,7 @@ export function shareReplicationHistory(
 /** A node whose data will be replaced by that of another, which is not known to have all of it. Both by id. */
 export interface PlannedOverwrite {
   readonly node: string;
-  readonly by: string;
+  readonly sourceNodeId: string;
   /** Set if nothing shows which of the two is right, so that the user has to accept a difference. */
   readonly needsConsent: boolean;
 }

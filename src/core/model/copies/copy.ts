@@ -52,16 +52,16 @@ export interface DataCopy extends StreamBounds {
    */
   readonly content: 'blank' | 'empty' | 'data' | 'unknown';
   /** The number of keys. Undefined until they are counted, and NaN if they cannot be. */
-  readonly keys?: number | undefined;
-  readonly links: readonly StreamPositionLink[];
+  readonly keyCount?: number | undefined;
+  readonly positionLinks: readonly StreamPositionLink[];
   /** The position that its snapshot itself records. */
-  readonly savedAt?: StreamPosition | undefined;
+  readonly rdbPosition?: StreamPosition | undefined;
   /** Its server runs, and continues an earlier stream, as after a promotion. */
   readonly hasFormerStream?: boolean;
   /** With `replica-read-only no`, clients can write to a replica, and no offset counts that. */
   readonly isWritableReplica?: boolean;
   /** Undefined until its log and its files have been read, which can add bounds and links too. */
-  readonly hints?: RecencyHints | undefined;
+  readonly recencyHints?: RecencyHints | undefined;
 }
 
 /** Facts that suggest which of two copies is the later one, but prove nothing. */
@@ -71,7 +71,7 @@ export interface RecencyHints {
   /** Whether the copy got a write at `changedAt`. A snapshot or a rewrite may be from long after the last write. */
   readonly isTimeOfWrite: boolean;
   /** When it last heard from a master, unless it has been one since. */
-  readonly linkedUntil: number | undefined;
+  readonly lastMasterContactAt: number | undefined;
   readonly isAppendOnly: boolean;
   readonly hasReplicated: boolean;
 }
@@ -80,5 +80,5 @@ export const UNKNOWN_DATA_COPY: DataCopy = {
   ...NO_STREAM_BOUNDS,
   kind: 'stale',
   content: 'unknown',
-  links: [],
+  positionLinks: [],
 };

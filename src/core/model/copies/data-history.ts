@@ -34,13 +34,13 @@ export type DataHistoryEvent =
 
 /** The bounds are those of the data in its memory, at the end of the log. */
 export interface DataHistory extends StreamBounds {
-  readonly links: readonly StreamPositionLink[];
+  readonly positionLinks: readonly StreamPositionLink[];
   /** The bounds of the data that the server loaded at its last start. */
   readonly loadedBounds: StreamBounds;
   /** The files that it completed as it exited. Undefined if it is running or was killed. */
-  readonly saved?: readonly PersistenceFileKind[] | undefined;
+  readonly filesSavedAtExit?: readonly PersistenceFileKind[] | undefined;
   /** When it last heard from a master, unless it has been one since. Infinity if it still does, or did when it was killed. */
-  readonly linkedUntil?: number | undefined;
+  readonly lastMasterContactAt?: number | undefined;
   readonly hasReplicated?: boolean;
   /** The server has been the master of a stream. */
   readonly hasBeenMaster?: boolean;
@@ -50,12 +50,18 @@ export interface DataHistory extends StreamBounds {
 
 export const EMPTY_DATA_HISTORY: DataHistory = {
   ...NO_STREAM_BOUNDS,
-  links: [],
+  positionLinks: [],
   loadedBounds: NO_STREAM_BOUNDS,
 };
 
 export function applyDataHistoryEvent(history: DataHistory, event: DataHistoryEvent): DataHistory {
-  const { reaches, endsAt, links, saved, linkedUntil } = history;
+  const {
+    reaches,
+    endsAt,
+    positionLinks: links,
+    filesSavedAtExit: saved,
+    lastMasterContactAt: linkedUntil,
+  } = history;
   const isLinked = linkedUntil === Number.POSITIVE_INFINITY;
   switch (event.kind) {
     case 'started': {
@@ -72,23 +78,27 @@ export function applyDataHistoryEvent(history: DataHistory, event: DataHistoryEv
         ...history,
         ...loaded,
         loadedBounds: loaded,
-        saved: undefined,
-        linkedUntil: keptLinkedUntil,
+        filesSavedAtExit: undefined,
+        lastMasterContactAt: keptLinkedUntil,
         isEmptiedByFailedSync: false,
       };
     }
     case 'exited':
-      return { ...history, saved: event.saved, linkedUntil: isLinked ? event.at : linkedUntil };
+      return {
+        ...history,
+        filesSavedAtExit: event.saved,
+        lastMasterContactAt: isLinked ? event.at : linkedUntil,
+      };
     case 'leads': {
       const { stream, former } = event;
       const streamStart = { replicationId: stream, offset: former?.offset ?? 0 };
       return {
         ...history,
         hasBeenMaster: true,
-        linkedUntil: undefined,
+        lastMasterContactAt: undefined,
         reaches: [endOfStream(stream)],
         endsAt: [endOfStream(stream)],
-        links: [
+        positionLinks: [
           ...links,
           ...positionLinksFrom(streamStart, [
             ...reaches,
@@ -98,19 +108,19 @@ export function applyDataHistoryEvent(history: DataHistory, event: DataHistoryEv
       };
     }
     case 'writable':
-      return { ...history, endsAt: [], linkedUntil: undefined };
+      return { ...history, endsAt: [], lastMasterContactAt: undefined };
     case 'replaced':
-      return { ...history, ...NO_STREAM_BOUNDS, linkedUntil: undefined, isEmptiedByFailedSync: true };
+      return { ...history, ...NO_STREAM_BOUNDS, lastMasterContactAt: undefined, isEmptiedByFailedSync: true };
     case 'asked':
       // Say a former master asks to continue after offset 500.
       // Then its stream ended there, and any node that has reached 500 has all of its writes.
-      return { ...history, links: [...links, ...positionLinksFrom(event.position, reaches)] };
+      return { ...history, positionLinks: [...links, ...positionLinksFrom(event.position, reaches)] };
     case 'synced': {
       const { position } = event;
       const linkedState = {
         hasReplicated: true,
         isEmptiedByFailedSync: false,
-        linkedUntil: Number.POSITIVE_INFINITY,
+        lastMasterContactAt: Number.POSITIVE_INFINITY,
       };
       const bounds = position && { reaches: [position], endsAt: [endOfStream(position.replicationId)] };
       return { ...history, ...(bounds ?? NO_STREAM_BOUNDS), ...linkedState };
@@ -120,9 +130,9 @@ export function applyDataHistoryEvent(history: DataHistory, event: DataHistoryEv
       if (!former) return history;
       const position = { replicationId: event.stream, offset: former.offset };
       const renamed = applyDataHistoryEvent(history, { kind: 'synced', position });
-      return { ...renamed, links: [...links, { from: position, to: former }] };
+      return { ...renamed, positionLinks: [...links, { from: position, to: former }] };
     }
     case 'unlinked':
-      return isLinked ? { ...history, linkedUntil: event.at } : history;
+      return isLinked ? { ...history, lastMasterContactAt: event.at } : history;
   }
 }

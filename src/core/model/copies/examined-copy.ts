@@ -28,7 +28,7 @@ export interface DataFiles {
   /** The file, or the folder of an append-only file with several parts. */
   readonly path: string;
   /** The parts of an append-only file, in the order in which they are loaded. */
-  readonly parts: readonly DataFilePart[];
+  readonly aofParts: readonly DataFilePart[];
   readonly content: DataCopy['content'];
   readonly changedAt: number;
   readonly bytes: number;
@@ -41,25 +41,25 @@ export interface DataFiles {
 export const listDataFiles = (files: DataFiles | undefined): readonly DataFilePart[] =>
   files?.kind === 'rdb'
     ? [{ path: files.path, bytes: files.bytes, changedAt: files.changedAt }]
-    : (files?.parts ?? []);
+    : (files?.aofParts ?? []);
 
 export interface DataCopyEvidence {
   readonly files: DataFiles | undefined;
-  readonly history: DataHistory | undefined;
+  readonly loggedHistory: DataHistory | undefined;
   readonly stopRecord: StopRecord | undefined;
 }
 
-const linksIn = ({ history, stopRecord }: DataCopyEvidence): StreamPositionLink[] => [
-  ...(history?.links ?? []),
+const linksIn = ({ loggedHistory: history, stopRecord }: DataCopyEvidence): StreamPositionLink[] => [
+  ...(history?.positionLinks ?? []),
   ...(stopRecord?.links ?? []),
 ];
 
 /** @param info its reply to INFO ALL, from before its files were read */
 export function dataCopyOfRunningServer(info: InfoFields, evidence: DataCopyEvidence): DataCopy {
-  const { files, history, stopRecord } = evidence;
+  const { files, loggedHistory: history, stopRecord } = evidence;
   const isAppendOnly = files?.kind === 'aof' && isAofCurrent(info);
   const isAofFlushed = isAppendOnly && info.get('aof_buffer_length') === '0';
-  const recordedBounds = isAppendOnly ? boundsFromStopRecord(stopRecord, files.parts) : NO_STREAM_BOUNDS;
+  const recordedBounds = isAppendOnly ? boundsFromStopRecord(stopRecord, files.aofParts) : NO_STREAM_BOUNDS;
   const loggedBounds = history && hasNeverReplicated(info) ? history.loadedBounds : NO_STREAM_BOUNDS;
   const copy = withLoadedBounds(dataCopyFromInfo(info), info, {
     reaches: [...recordedBounds.reaches, ...loggedBounds.reaches],
@@ -74,8 +74,8 @@ export function dataCopyOfRunningServer(info: InfoFields, evidence: DataCopyEvid
   return {
     ...copy,
     content: isAofFlushed && files.content === 'blank' && copy.content === 'empty' ? 'blank' : copy.content,
-    links: [...copy.links, ...linksIn(evidence)],
-    hints: { ...recencyHintsOf(writtenAt, linkedUntil, evidence), isAppendOnly: isAofFlushed },
+    positionLinks: [...copy.positionLinks, ...linksIn(evidence)],
+    recencyHints: { ...recencyHintsOf(writtenAt, linkedUntil, evidence), isAppendOnly: isAofFlushed },
   };
 }
 
@@ -111,21 +111,23 @@ function filesMatchLog(
 /** Without files, its content is unknown. */
 export function dataCopyOfStoppedServer(exit: ServerExit, evidence: DataCopyEvidence): DataCopy {
   const { kind, at, wasMaster, wasEmptied } = exit;
-  const { files, history, stopRecord } = evidence;
+  const { files, loggedHistory: history, stopRecord } = evidence;
   const rdbPositions = files?.position ? [files.position] : [];
-  const recordedBounds = boundsFromStopRecord(stopRecord, files?.parts ?? []);
+  const recordedBounds = boundsFromStopRecord(stopRecord, files?.aofParts ?? []);
   const loggedBounds =
     history && kind !== 'stale' && filesMatchLog(exit, files, history) ? history : NO_STREAM_BOUNDS;
   const isBlankSnapshot = files?.kind === 'rdb' && files.content === 'blank';
-  const linkedUntil = wasMaster ? undefined : history?.linkedUntil && Math.min(history.linkedUntil, at);
+  const linkedUntil = wasMaster
+    ? undefined
+    : history?.lastMasterContactAt && Math.min(history.lastMasterContactAt, at);
   return {
     kind,
     content: wasEmptied && kind === 'whole' && isBlankSnapshot ? 'empty' : (files?.content ?? 'unknown'),
     reaches: [...rdbPositions, ...recordedBounds.reaches, ...(kind === 'whole' ? loggedBounds.reaches : [])],
     endsAt: [...rdbPositions, ...recordedBounds.endsAt, ...loggedBounds.endsAt],
-    savedAt: files?.position,
-    links: linksIn(evidence),
-    hints: recencyHintsOf(files?.changedAt, linkedUntil, evidence),
+    rdbPosition: files?.position,
+    positionLinks: linksIn(evidence),
+    recencyHints: recencyHintsOf(files?.changedAt, linkedUntil, evidence),
   };
 }
 
@@ -133,7 +135,7 @@ const serverTimeOf = (info: InfoFields): number => Number(info.get('server_time_
 
 function linkedUntilOf(info: InfoFields, history: DataHistory | undefined): number | undefined {
   if (info.get('master_link_status') === 'up') return Number.POSITIVE_INFINITY;
-  if (Number.isFinite(history?.linkedUntil)) return history?.linkedUntil;
+  if (Number.isFinite(history?.lastMasterContactAt)) return history?.lastMasterContactAt;
   const seconds = Number(info.get('master_link_down_since_seconds'));
   return seconds >= 0 ? serverTimeOf(info) - seconds * 1000 : undefined;
 }
@@ -142,13 +144,13 @@ function linkedUntilOf(info: InfoFields, history: DataHistory | undefined): numb
 function recencyHintsOf(
   writtenAt: number | undefined,
   linkedUntil: number | undefined,
-  { files, history }: DataCopyEvidence,
+  { files, loggedHistory: history }: DataCopyEvidence,
 ): RecencyHints {
-  const endsWithCommand = (files?.parts.at(-1)?.bytes ?? 0) > 0;
+  const endsWithCommand = (files?.aofParts.at(-1)?.bytes ?? 0) > 0;
   return {
     changedAt: linkedUntil === undefined ? writtenAt : Math.min(writtenAt ?? linkedUntil, linkedUntil),
     isTimeOfWrite: endsWithCommand && writtenAt === files?.changedAt,
-    linkedUntil,
+    lastMasterContactAt: linkedUntil,
     isAppendOnly: files?.kind === 'aof',
     hasReplicated: history?.hasReplicated === true,
   };
@@ -158,8 +160,8 @@ function recencyHintsOf(
  * If a replica was in sync when its master exited, and has run ever since, its offset is the end of that master's stream.
  * @param infoAt gives the reply of the node at an address, if it runs
  */
-export function linksFromSyncedShutdown(
-  { stream, replicas, at }: ShutdownWithReplicasInSync,
+export function positionLinksFromShutdown(
+  { replicationId: stream, replicas, at }: ShutdownWithReplicasInSync,
   infoAt: (address: string) => InfoFields | undefined,
 ): StreamPositionLink[] {
   return replicas.flatMap((address) => {

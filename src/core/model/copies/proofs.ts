@@ -38,7 +38,7 @@ export const hasReachedPosition = (
  * it has all writes, its snapshot was replaced.
  */
 const isOtherPastRdbPosition = (
-  { savedAt }: DataCopy,
+  { rdbPosition: savedAt }: DataCopy,
   other: DataCopy,
   links: readonly StreamPositionLink[],
 ): boolean =>

@@ -11,7 +11,7 @@ import {
 
 /** A master has exited, and these replicas had acknowledged all of its stream (server.c, `finishShutdown`; since Redis 7). */
 export interface ShutdownWithReplicasInSync {
-  readonly stream: string;
+  readonly replicationId: string;
   /** As `host:port`. */
   readonly replicas: readonly string[];
   /** In ms since 1970. */
@@ -22,7 +22,7 @@ export interface LoggedDataHistory extends DataHistory {
   /** Whether the server is a master at the end of the log. */
   readonly isMaster: boolean;
   /** The address of the master that it has last synchronized with. */
-  readonly source: string | undefined;
+  readonly lastMasterAddress: string | undefined;
   /** The last such shutdown in the log. */
   readonly syncedShutdown: ShutdownWithReplicasInSync | undefined;
 }
@@ -77,9 +77,9 @@ interface ProcessState {
   /** Every cluster node starts as a master, but accepts no writes before it finds the cluster to be working. */
   awaitsCluster: boolean;
   loadedFile?: PersistenceFileKind;
-  saved: PersistenceFileKind[];
+  savedFiles: PersistenceFileKind[];
   /** The replication id, while the server is a master. */
-  stream?: string | undefined;
+  replicationId?: string | undefined;
   readonly replicas: Set<string>;
   /** As a replica: the attempt to synchronize that is under way. */
   sync: { address?: string; asked?: StreamPosition; fullSyncPosition?: StreamPosition; isToDisk?: boolean };
@@ -88,7 +88,7 @@ interface ProcessState {
 const newProcessState = (isReady: boolean): ProcessState => ({
   isReady,
   awaitsCluster: false,
-  saved: [],
+  savedFiles: [],
   replicas: new Set(),
   sync: {},
 });
@@ -108,13 +108,13 @@ class DataHistoryReader {
 
   read(message: string, isMaster: boolean, readTime: () => number): void {
     this.#isMaster = isMaster;
-    if (!isMaster) this.#process.stream = undefined;
+    if (!isMaster) this.#process.replicationId = undefined;
     this.#addEvent(
       this.#readProcessMessage(message, readTime) ??
         this.#readReplicaMessage(message, readTime) ??
         this.#readMasterMessage(message, readTime),
     );
-    const { isReady, awaitsCluster, stream } = this.#process;
+    const { isReady, awaitsCluster, replicationId: stream } = this.#process;
     if (isMaster && isReady && !awaitsCluster && stream === undefined) this.#addEvent({ kind: 'writable' });
   }
 
@@ -126,7 +126,7 @@ class DataHistoryReader {
     return {
       ...events.reduce(applyDataHistoryEvent, EMPTY_DATA_HISTORY),
       isMaster: this.#isMaster,
-      source: this.#lastMasterAddress,
+      lastMasterAddress: this.#lastMasterAddress,
       syncedShutdown: this.#syncedShutdown,
     };
   }
@@ -152,13 +152,13 @@ class DataHistoryReader {
       state.isReady = true;
       return { kind: 'started', loaded: state.loadedFile };
     } else if (message.startsWith('Cluster state changed: ok')) state.awaitsCluster = false;
-    else if (message.startsWith('Calling fsync() on the AOF')) state.saved.push('aof');
-    else if (message.startsWith('Saving the final RDB snapshot')) state.saved.push('rdb');
+    else if (message.startsWith('Calling fsync() on the AOF')) state.savedFiles.push('aof');
+    else if (message.startsWith('Saving the final RDB snapshot')) state.savedFiles.push('rdb');
     else if (message.startsWith('Error trying to save the DB'))
-      state.saved = state.saved.filter((file) => file !== 'rdb');
+      state.savedFiles = state.savedFiles.filter((file) => file !== 'rdb');
     // A server that exits while it loads its files leaves them as they were.
     else if (state.isReady && message.includes('is now ready to exit'))
-      return { kind: 'exited', at: readTime(), saved: state.saved };
+      return { kind: 'exited', at: readTime(), saved: state.savedFiles };
     return undefined;
   }
 
@@ -196,7 +196,7 @@ class DataHistoryReader {
     const promotion = PROMOTION_MESSAGE.exec(message);
     const stream = promotion?.[3] ?? BACKLOG_CREATED.exec(message)?.[1];
     if (stream !== undefined && this.#isMaster) {
-      state.stream = stream;
+      state.replicationId = stream;
       state.replicas.clear();
       return { kind: 'leads', stream, former: promotion ? positionIn(promotion, 1) : undefined };
     }
@@ -204,12 +204,16 @@ class DataHistoryReader {
     const lostReplica = REPLICA_LEFT.exec(message)?.[1];
     if (joinedReplica !== undefined) state.replicas.add(joinedReplica);
     else if (lostReplica !== undefined) state.replicas.delete(lostReplica);
-    else if (message.startsWith('Replication backlog freed')) state.stream = undefined;
+    else if (message.startsWith('Replication backlog freed')) state.replicationId = undefined;
     else if (
-      state.stream !== undefined &&
+      state.replicationId !== undefined &&
       Number(REPLICAS_IN_SYNC.exec(message)?.[1]) === state.replicas.size
     )
-      this.#syncedShutdown = { stream: state.stream, replicas: [...state.replicas], at: readTime() };
+      this.#syncedShutdown = {
+        replicationId: state.replicationId,
+        replicas: [...state.replicas],
+        at: readTime(),
+      };
     return undefined;
   }
 }

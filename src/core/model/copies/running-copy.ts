@@ -16,54 +16,64 @@ import {
 type Replication = MasterFacts | ReplicaFacts;
 
 /** The position at which a server's current stream took over from the one before. */
-export const forkPositionOf = ({ former }: Replication): StreamPosition[] =>
-  former && !former.mayBeDropped ? [{ replicationId: former.id, offset: former.until - 1 }] : [];
+export const divergencePositionOf = ({ formerHistory: former }: Replication): StreamPosition[] =>
+  former && !former.mayBeDropped ? [{ replicationId: former.id, offset: former.endOffset - 1 }] : [];
 
 /** A replica that has no position reports the offset 1. */
 const hasPosition = (replication: Replication): boolean =>
-  replication.role === 'master' || replication.offset !== 1 || replication.link === 'up';
+  replication.role === 'master' || replication.offset !== 1 || replication.linkStatus === 'up';
 
-export function dataCopyFromAnswer({ keys, loading }: ServerFacts, replication: Replication): DataCopy {
+export function dataCopyFromReply(
+  { keyCount: keys, isLoading: loading }: ServerFacts,
+  replication: Replication,
+): DataCopy {
   if (loading) return UNKNOWN_DATA_COPY;
   const { replicationId, offset } = replication;
   const current = hasPosition(replication) ? [{ replicationId, offset }] : [];
-  const fork = forkPositionOf(replication);
-  const isAtFork = fork[0]?.offset === offset && !replication.former?.hasUncountedWrites;
+  const divergencePositions = divergencePositionOf(replication);
+  const isAtDivergence =
+    divergencePositions[0]?.offset === offset && !replication.formerHistory?.hasUncountedWrites;
   return {
     kind: 'whole',
     content: keys > 0 ? 'data' : 'empty',
-    keys,
+    keyCount: keys,
     // Say a master reports offset 100, and its replica, asked a moment later, 120.
     // The replica is not ahead, so a master counts as having its whole stream.
-    reaches: [...(replication.role === 'master' ? [endOfStream(replicationId)] : current), ...fork],
-    endsAt: [...current, ...(isAtFork ? fork : [])],
-    links: fork.map((to) => ({ from: { replicationId, offset: to.offset }, to })),
-    hasFormerStream: replication.former !== undefined,
+    reaches: [
+      ...(replication.role === 'master' ? [endOfStream(replicationId)] : current),
+      ...divergencePositions,
+    ],
+    endsAt: [...current, ...(isAtDivergence ? divergencePositions : [])],
+    positionLinks: divergencePositions.map((to) => ({ from: { replicationId, offset: to.offset }, to })),
+    hasFormerStream: replication.formerHistory !== undefined,
     isWritableReplica: replication.role === 'replica' && !replication.readOnly,
   };
 }
 
-/** @param info the reply to INFO ALL, whose counters tell more than {@link dataCopyFromAnswer} knows */
+/** @param info the reply to INFO ALL, whose counters tell more than {@link dataCopyFromReply} knows */
 export function dataCopyFromInfo(info: InfoFields): DataCopy {
   const replication = parseReplicationFacts(info);
   if (!replication) return UNKNOWN_DATA_COPY;
-  const basicCopy = dataCopyFromAnswer(parseServerFacts(info), replication);
+  const basicCopy = dataCopyFromReply(parseServerFacts(info), replication);
   if (basicCopy === UNKNOWN_DATA_COPY) return basicCopy;
   const copy = basicCopy.content === 'empty' ? { ...basicCopy, content: nonKeyContentOf(info) } : basicCopy;
   if (!isDataUnchangedSinceStart(info)) return copy;
-  const fork = forkPositionOf(replication);
+  const divergencePositions = divergencePositionOf(replication);
   const isInStream =
     replication.role === 'master'
       ? copy.hasFormerStream
-      : replication.offset > 1 || replication.link === 'up';
+      : replication.offset > 1 || replication.linkStatus === 'up';
   // A rewritten append-only file leaves no trace of keys that were deleted.
   const hasNoEarlierData = !isInStream && info.get('aof_enabled') !== '1';
   return {
     ...copy,
     content: copy.content === 'empty' && hasNoEarlierData ? 'blank' : copy.content,
-    endsAt: [...copy.endsAt, ...fork],
+    endsAt: [...copy.endsAt, ...divergencePositions],
     // Say it was promoted at offset 100 and is at 128 without any write. The rest is pings, so a node at 100 lacks nothing.
-    links: [...copy.links, ...fork.flatMap((from) => positionLinksFrom(from, copy.endsAt))],
+    positionLinks: [
+      ...copy.positionLinks,
+      ...divergencePositions.flatMap((from) => positionLinksFrom(from, copy.endsAt)),
+    ],
   };
 }
 
@@ -84,13 +94,16 @@ export function withLoadedBounds(
   // What a master has loaded from disk is there before its stream begins, so even a replica that is far behind has it.
   const from = {
     replicationId,
-    offset: role === 'master' ? (forkPositionOf(replication)[0]?.offset ?? 0) : offset,
+    offset: role === 'master' ? (divergencePositionOf(replication)[0]?.offset ?? 0) : offset,
   };
   return {
     ...copy,
     reaches: [...copy.reaches, ...reaches],
     endsAt: [...copy.endsAt, ...endsAt],
-    links: [...copy.links, ...(hasPosition(replication) ? positionLinksFrom(from, reaches) : [])],
+    positionLinks: [
+      ...copy.positionLinks,
+      ...(hasPosition(replication) ? positionLinksFrom(from, reaches) : []),
+    ],
   };
 }
 
@@ -119,7 +132,7 @@ export const hasRunNoWrite = (info: InfoFields): boolean =>
 
 /** Whether a replica was sent only keys that were deleted again, as when we check it. A DEL without effect is not sent. */
 export function hasReceivedNoKey(info: InfoFields): boolean {
-  const calls = (command: string): number => parseCommandCounts(info).get(command)?.done ?? 0;
+  const calls = (command: string): number => parseCommandCounts(info).get(command)?.executed ?? 0;
   const writes = executedCommands(info).filter((name) => !NON_WRITING_COMMANDS.has(name));
   return (
     hasStatsSinceStart(info) &&

@@ -107,7 +107,7 @@ export interface StopObservation {
   /** Its last reply to INFO ALL. */
   readonly info: ReadonlyMap<string, string>;
   /** Its append-only file, after it has exited. */
-  readonly parts: readonly DataFilePart[];
+  readonly aofParts: readonly DataFilePart[];
   readonly isKilled: boolean;
   readonly previousRecord: StopRecord | undefined;
 }
@@ -124,7 +124,7 @@ function aofGrowthSince(info: StopObservation['info'], parts: readonly DataFileP
 export function buildStopRecord(
   observation: StopObservation,
 ): Omit<StopRecord, 'node' | 'container' | keyof StopFingerprint> {
-  const { info, parts, isKilled, previousRecord } = observation;
+  const { info, aofParts: parts, isKilled, previousRecord } = observation;
   const inMemoryCopy = dataCopyFromInfo(info);
   const [position] = inMemoryCopy.endsAt;
   const isMaster = info.get('role') === 'master';
@@ -132,7 +132,7 @@ export function buildStopRecord(
     ? boundsFromStopRecord(previousRecord, parts)
     : NO_STREAM_BOUNDS;
   const copy = withLoadedBounds(inMemoryCopy, info, stillValidBounds);
-  const links = [...(previousRecord?.links ?? []), ...copy.links];
+  const links = [...(previousRecord?.links ?? []), ...copy.positionLinks];
 
   const growth = aofGrowthSince(info, parts);
   const isAofComplete = isAofCurrent(info) && growth >= 0;
@@ -155,7 +155,7 @@ export function buildStopRecord(
     parts,
     wasMaster: isMaster,
     wasEmptied: inMemoryCopy.content === 'empty',
-    keys: inMemoryCopy.keys,
+    keys: inMemoryCopy.keyCount,
     killedAt: isKilled && isMaster ? position : undefined,
   };
 }

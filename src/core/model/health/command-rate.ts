@@ -23,13 +23,13 @@ export function parseProgramCallCounts(reply: string): Map<string, number> {
 export interface CommandStatsSample {
   /** ms */
   readonly at: number;
-  readonly calls: ReadonlyMap<string, number>;
+  readonly callCounts: ReadonlyMap<string, number>;
   /** Connections accepted so far. */
   readonly acceptedConnections: number;
   readonly clients: number;
   readonly sentinels: number;
   /** On a replica, the commands that come from its master. */
-  readonly replicated: ReadonlySet<string> | undefined;
+  readonly replicatedCommands: ReadonlySet<string> | undefined;
 }
 
 /** Readings that are closer together are too noisy, and those further apart say nothing about the present. */
@@ -77,16 +77,16 @@ export class CommandRateMeter {
     const seconds = (sample.at - last.at) / 1000;
     const sentinels = Math.max(last.sentinels, sample.sentinels);
     // A master that was just promoted has received commands as a replica.
-    const replicatedCommands = sample.replicated ?? last.replicated;
+    const replicatedCommands = sample.replicatedCommands ?? last.replicatedCommands;
     const newConnections = counterIncrease(last.acceptedConnections, sample.acceptedConnections);
     const newSentinels = Math.max(0, sample.sentinels - last.sentinels);
     // Connections are listed after the counters are read, so a backlog may show one reading later.
     const backlog = (newSentinels + this.#newSentinels) * SENTINEL_MAX_PENDING_COMMANDS;
     this.#newSentinels = newSentinels;
     let sum = 0;
-    for (const [name, total] of sample.calls) {
+    for (const [name, total] of sample.callCounts) {
       if (replicatedCommands?.has(name)) continue;
-      const calls = counterIncrease(last.calls.get(name) ?? 0, total);
+      const calls = counterIncrease(last.callCounts.get(name) ?? 0, total);
       if (name === 'publish') {
         // Each sentinel announces itself every two seconds.
         sum += this.#helloAllowance.takeExcessCalls(

@@ -4,9 +4,12 @@ import { networkHolderName } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 
 /** Describes the removed containers and network of a topology, in one sentence. */
-export function describeMissingParts(name: string, { nodes, network, holder }: MissingTopologyParts): Text {
+export function describeMissingParts(
+  name: string,
+  { nodes, isNetworkMissing: network, isNetworkHolderMissing: holder }: MissingTopologyParts,
+): Text {
   const containers = [
-    ...nodes.map(({ remains }) => ({ name: remains.containerName })),
+    ...nodes.map(({ leftoverVolume: remains }) => ({ name: remains.containerName })),
     ...(holder ? [{ name: networkHolderName(name) }] : []),
   ];
   const containersText =

@@ -59,7 +59,7 @@ export function describePartitionImpact(partition: ObservedPartition, snapshot: 
     const cause = partition.sides.map(describeUncoveredSlots).find(Boolean);
     return cause ? text('{0}; on the side with the majority, {1}', failureText, cause) : failureText;
   }
-  const replacedMasters = partition.rivalMasters.flatMap((rivals) => rivals.replaced ?? []);
+  const replacedMasters = partition.rivalMasters.flatMap((rivals) => rivals.replacedMaster ?? []);
   if (replacedMasters.length > 0)
     return text('Writes to {0} will be discarded', shortNameList(replacedMasters));
   if (partition.rivalMasters.length > 0) return text('Writes to one master do not reach the other');

@@ -1,15 +1,20 @@
-import { type PeerReport, peerReportOn } from '../answers/peer-reports';
-import { clientRefusalReason } from '../answers/refusals';
 import { claimedSlotsOf, clusterViewOf } from '../cluster-facts';
 import { formatBytes, formatCount } from '../format';
+import { type PeerReport, peerReportOn } from '../poll-results/peer-reports';
+import { whyServerRejectsClients } from '../poll-results/refusals';
 import type { Finding } from '../rules/rule';
 import { countRoles, type RoleCounts } from '../sizes';
 import { countSlots, formatSlots, type SlotRange } from '../slot-ranges';
-import type { ContainerState, HealthLevel, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { ContainerState, HealthLevel, NodeSnapshot, PollResult, TopologySnapshot } from '../snapshot';
 import { dataNodeCount, nodeCount, type TopologyShape } from '../spec';
 import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, replicationOf } from '../topology';
-import { containerHealth, describeWhyNotPolled, healthWithoutDuration, nodeHealth } from './node-health';
+import {
+  describeWhyNotPolled,
+  healthIfContainerNotRunning,
+  healthWithoutDuration,
+  nodeHealth,
+} from './node-health';
 import { outageToDisplay } from './shown-state';
 import { observedPartitionOf } from './sides';
 import { seriousFindings } from './topology-health';
@@ -21,7 +26,7 @@ export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { w
   const role = observedRole(node);
   const report = peerReportOn(node, snapshot);
   if (report?.isUp) return text('{0} · {1}', describePeerReport(report), health.sentence);
-  if (role === undefined || containerHealth(node)) return health.sentence;
+  if (role === undefined || healthIfContainerNotRunning(node)) return health.sentence;
   if (role === 'sentinel')
     return health.level === 'ok' ? text('sentinel') : text('sentinel · {0}', health.sentence);
   if (role === 'master') {
@@ -63,22 +68,22 @@ const FAILED_STATES: Readonly<Partial<Record<ContainerState, Text>>> = {
 /** A node's state in very few words, if it is unusual; undefined if all is well or the node has not been asked yet. */
 export function describeUnusualNodeState(node: NodeSnapshot): Text | undefined {
   if (node.isSlow) return text('slow to reply');
-  const health = containerHealth(node);
+  const health = healthIfContainerNotRunning(node);
   if (health?.level === 'error' && node.container) return FAILED_STATES[node.container.state];
   if (health) return health.sentence;
-  return clientRefusalReason(node)
+  return whyServerRejectsClients(node)
     ? text('rejects clients')
-    : (describeWhyNotPolled(node) ?? describeUnusualAnswer(node.answer));
+    : (describeWhyNotPolled(node) ?? describeUnusualPollResult(node.pollResult));
 }
 
-function describeUnusualAnswer(answer: NodeAnswer): Text | undefined {
-  if (answer.kind === 'unreachable') {
-    if (answer.reason === 'loading') return text('loading data');
-    if (answer.reason === 'cutOff') return text('cut off');
-    return answer.reason === 'auth' ? text('password required') : text('not responding');
+function describeUnusualPollResult(pollResult: PollResult): Text | undefined {
+  if (pollResult.kind === 'unreachable') {
+    if (pollResult.reason === 'loading') return text('loading data');
+    if (pollResult.reason === 'cutOff') return text('cut off');
+    return pollResult.reason === 'auth' ? text('password required') : text('not responding');
   }
-  if (answer.kind !== 'data' || answer.replication.role !== 'replica') return undefined;
-  const { syncInProgress, sync, link } = answer.replication;
+  if (pollResult.kind !== 'data' || pollResult.replication.role !== 'replica') return undefined;
+  const { syncInProgress, fullSyncProgress: sync, linkStatus: link } = pollResult.replication;
   if (syncInProgress) {
     const total = sync?.totalBytes;
     // A replica reports this also while its master refuses it.
@@ -114,12 +119,12 @@ export function describeTopologyInRow(
   operationTitle?: Text,
 ): Text {
   if (level === 'ok') return text('{0} · {1} nodes', SHAPE_NAMES[snapshot.shape], snapshot.nodes.length);
-  if (snapshot.state === 'creating' && !(operationTitle && snapshot.manual)) return text('being created');
+  if (snapshot.state === 'creating' && !(operationTitle && snapshot.manualMode)) return text('being created');
   if (operationTitle) return shortOperationTitle(operationTitle, snapshot.name);
   if (snapshot.state !== 'complete') return text('incomplete');
   if (level === 'off') return text('stopped');
   if (level === 'pending' && snapshot.nodes.some((node) => node.isSlow)) return text('slow to reply');
-  if (level === 'pending') return snapshot.manual?.progress ?? text('not checked yet');
+  if (level === 'pending') return snapshot.manualMode?.progress ?? text('not checked yet');
   const partition = observedPartitionOf(snapshot);
   if (partition) return partition.rivalMasters.length > 0 ? text('split brain') : text('partitioned');
   const outage = outageToDisplay(snapshot);

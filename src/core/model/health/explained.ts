@@ -1,5 +1,5 @@
-import { clientRefusalReason, writeErrorCode } from '../answers/refusals';
-import { awaitsManualWiring } from '../manual-mode';
+import { awaitsManualSetup } from '../manual-mode';
+import { whyServerRejectsClients, writeErrorCode } from '../poll-results/refusals';
 import type { Finding } from '../rules/rule';
 import type { RuleId } from '../rules/rule-id';
 import { mergeSlotRanges, subtractSlots } from '../slot-ranges';
@@ -45,25 +45,27 @@ function explainNoResponseByOperation(
   node: NodeSnapshot,
   { effects, since, endedAt }: RunningOperation,
 ): Text | undefined {
-  const { id, answer, container } = node;
+  const { id, pollResult, container } = node;
   const isStarting = effects.starts?.includes(id);
   const isStopping = effects.stops?.includes(id) && endedAt === undefined;
   const explanation = isStarting ? text('starting') : isStopping ? text('stopping') : undefined;
-  if (answer.kind === 'unreachable') {
-    if (answer.reason === 'loading')
+  if (pollResult.kind === 'unreachable') {
+    if (pollResult.reason === 'loading')
       return isStarting || effects.loads?.includes(id) || effects.switches?.includes(id)
         ? text('loading data')
         : undefined;
-    const beganAfterOperation = endedAt !== undefined && answer.since > endedAt;
+    const beganAfterOperation = endedAt !== undefined && pollResult.since > endedAt;
     const isUnrelatedToOperation =
-      beganAfterOperation || container?.machineIsAway || clientRefusalReason(node);
-    return !isUnrelatedToOperation && START_OR_STOP_REASONS.includes(answer.reason) ? explanation : undefined;
+      beganAfterOperation || container?.isMachineUnreachable || whyServerRejectsClients(node);
+    return !isUnrelatedToOperation && START_OR_STOP_REASONS.includes(pollResult.reason)
+      ? explanation
+      : undefined;
   }
-  if (answer.kind !== 'notRunning' || endedAt !== undefined) return undefined;
+  if (pollResult.kind !== 'notRunning' || endedAt !== undefined) return undefined;
   if (container?.state === 'created' || container?.state === 'removing') return explanation;
   if (container?.state !== 'exited') return undefined;
   // A server that is asked to stop exits with 0, so one that is killed meanwhile is told apart.
-  if (answer.since > since && !(isStopping && containerExitCode(container) === '0')) return undefined;
+  if (pollResult.since > since && !(isStopping && containerExitCode(container) === '0')) return undefined;
   return isStopping && !isStarting ? text('stopped') : explanation;
 }
 
@@ -88,24 +90,24 @@ export function explainNodeSymptomByOperations(
   if (!snapshot.runningOperations) return undefined;
   if (isTopologyBeingRemoved(snapshot)) return text('being removed');
   if (isNotResponding(node)) return explainNoResponse(node, snapshot);
-  const { id, answer } = node;
-  if (answer.kind === 'pending')
+  const { id, pollResult } = node;
+  if (pollResult.kind === 'pending')
     return isNodeAffectedBy(snapshot, id, 'starts') ? text('starting') : undefined;
   if (['ok', 'pending'].includes(nodeHealth(node, snapshot).level)) return undefined;
   const waitingText = text('waiting for other nodes');
-  if (answer.kind === 'sentinel') {
-    const [view] = answer.views;
+  if (pollResult.kind === 'sentinel') {
+    const [view] = pollResult.masterViews;
     const master = view && findNodeAt(snapshot, view.masterIp, view.masterPort);
-    if (answer.tilt || hasFailedUnexpectedly(master, snapshot)) return undefined;
-    if (view?.quorumVerdict.startsWith('OK')) return isSwitchingMasters(snapshot) ? waitingText : undefined;
+    if (pollResult.isInTilt || hasFailedUnexpectedly(master, snapshot)) return undefined;
+    if (view?.ckquorumReply.startsWith('OK')) return isSwitchingMasters(snapshot) ? waitingText : undefined;
     const peers = sentinelNodes(snapshot);
     const isExpected =
       peers.some((peer) => isNodeAffectedBy(snapshot, peer.id, 'starts', 'stops', 'resets')) &&
       !peers.some((peer) => hasFailedUnexpectedly(peer, snapshot));
     return isExpected ? waitingText : undefined;
   }
-  if (answer.kind !== 'data') return undefined;
-  if (answer.cluster?.state === 'fail') {
+  if (pollResult.kind !== 'data') return undefined;
+  if (pollResult.cluster?.state === 'fail') {
     const isMasterStartingOrStopping = snapshot.nodes.some(
       (one) =>
         isNodeAffectedBy(snapshot, one.id, 'starts', 'stops') &&
@@ -115,8 +117,8 @@ export function explainNodeSymptomByOperations(
       ? waitingText
       : undefined;
   }
-  if (answer.replication.role === 'master')
-    return !writeErrorCode(answer.server) && isNodeAffectedBy(snapshot, id, 'switches', 'starts', 'stops')
+  if (pollResult.replication.role === 'master')
+    return !writeErrorCode(pollResult.server) && isNodeAffectedBy(snapshot, id, 'switches', 'starts', 'stops')
       ? nodeHealth(node, snapshot).sentence
       : undefined;
   if (hasFailedUnexpectedly(masterOf(node, snapshot), snapshot)) return undefined;
@@ -127,7 +129,7 @@ export function explainNodeSymptomByOperations(
 
 /** Whether all data has exactly one master, apart from what the operations explain. */
 export function areMasterProblemsExplainedByOperations(snapshot: TopologySnapshot): boolean {
-  if (awaitsManualWiring(snapshot)) return true;
+  if (awaitsManualSetup(snapshot)) return true;
   const outage = outageOf(snapshot);
   if (
     (outage?.lostMaster ? [outage.lostMaster] : outage?.downNodes)?.some((node) =>
@@ -138,7 +140,7 @@ export function areMasterProblemsExplainedByOperations(snapshot: TopologySnapsho
   if (snapshot.shape === 'cluster') {
     const movingSlots = (snapshot.runningOperations ?? []).flatMap(({ effects }) => effects.slots ?? []);
     const slots = mergeSlotRanges(movingSlots, []);
-    return [slotsWithoutLiveMaster(snapshot), slotOwners(snapshot).disputed].every(
+    return [slotsWithoutLiveMaster(snapshot), slotOwners(snapshot).disputedSlots].every(
       (ranges) => subtractSlots(ranges, slots).length === 0,
     );
   }
@@ -152,7 +154,7 @@ export function areMasterProblemsExplainedByOperations(snapshot: TopologySnapsho
 
 const LINK_RULES: readonly RuleId[] = ['link-refused', 'link-unexplained', 'replica-behind', 'loading'];
 /** The rules that find what an operation does to keep clients and automatic failovers out of its way. */
-const HOLD_RULES: readonly RuleId[] = [
+const PROMOTION_BLOCK_RULES: readonly RuleId[] = [
   'held-back',
   'failover-disabled',
   'no-candidate',
@@ -169,13 +171,13 @@ const NODE_DOWN_RULES: readonly RuleId[] = [
 
 /** The findings that an effect causes on its nodes. */
 const RULES_BY_EFFECT: Readonly<Record<NodeEffect, readonly RuleId[]>> = {
-  starts: [...NODE_DOWN_RULES, ...HOLD_RULES, 'refuses-all'],
-  stops: [...NODE_DOWN_RULES, ...HOLD_RULES, 'parts-removed', 'not-in-cluster', 'set-aside'],
+  starts: [...NODE_DOWN_RULES, ...PROMOTION_BLOCK_RULES, 'refuses-all'],
+  stops: [...NODE_DOWN_RULES, ...PROMOTION_BLOCK_RULES, 'parts-removed', 'not-in-cluster', 'set-aside'],
   resets: ['no-quorum', 'quorum-too-large', 'sentinels-apart', 'no-candidate'],
-  loads: [...LINK_RULES, ...HOLD_RULES],
+  loads: [...LINK_RULES, ...PROMOTION_BLOCK_RULES],
   switches: [
     ...LINK_RULES,
-    ...HOLD_RULES,
+    ...PROMOTION_BLOCK_RULES,
     'bare-master',
     'demoted-master',
     'lost-majority',

@@ -1,10 +1,10 @@
+import { clusterViewOf, peersById } from '../cluster-facts';
 import {
   hasDownFlag as isOutOfReach,
   isPeerFailing,
   isUnpolledAndNotReportedDown,
   seesAllDataNodesDown,
-} from '../answers/peer-reports';
-import { clusterViewOf, peersById } from '../cluster-facts';
+} from '../poll-results/peer-reports';
 import { isMajority } from '../sizes';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -185,7 +185,7 @@ function describeRedirectedReplicas(view: SentinelView | undefined): Text | unde
 
 /** One stage of a failover. Stages always follow each other in the same order. */
 export interface FailoverStage {
-  readonly what: Text;
+  readonly title: Text;
   readonly state: 'done' | 'now' | 'ahead';
   /** Who, how many or which epoch, as far as the nodes report it. */
   readonly detail: Text | undefined;
@@ -204,7 +204,7 @@ function withStageStates(
   stages: readonly (readonly [what: Text, detail?: Text])[],
 ): FailoverStage[] {
   return stages.map(([what, detail], i) => ({
-    what,
+    title: what,
     detail,
     state: i < currentStage ? 'done' : i === currentStage ? 'now' : 'ahead',
   }));

@@ -1,20 +1,20 @@
-import { peerReportOn } from '../answers/peer-reports';
-import { clientRefusalReason, writeErrorCode } from '../answers/refusals';
 import { hasMetClusterPeer } from '../cluster-facts';
 import { formatBytes, formatDuration } from '../format';
-import { awaitsManualWiring } from '../manual-mode';
+import { awaitsManualSetup } from '../manual-mode';
 import { shortNameList } from '../node-names';
 import { shortPodStatus } from '../observed/pod-facts';
+import { peerReportOn } from '../poll-results/peer-reports';
+import { whyServerRejectsClients, writeErrorCode } from '../poll-results/refusals';
 import type {
   Health,
   HealthLevel,
   NodeSnapshot,
   NotAskedReason,
-  SentinelAnswer,
+  SentinelPollResult,
   SentinelView,
   ServerFacts,
   TopologySnapshot,
-  UnreachableAnswer,
+  UnreachablePollResult,
 } from '../snapshot';
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
@@ -36,7 +36,7 @@ import { isOnCutOffSide, observedPartitionOf, successorAcrossPartition } from '.
 export const createHealth = (level: HealthLevel, sentence: Text): Health => ({ level, sentence });
 
 /** Health of a node whose container is not running; undefined if it runs. */
-export function containerHealth(node: NodeSnapshot): Health | undefined {
+export function healthIfContainerNotRunning(node: NodeSnapshot): Health | undefined {
   if (node.pod && node.pod.state !== 'running')
     return createHealth('error', text('{0}', shortPodStatus(node.pod)));
   if (!node.container) return undefined;
@@ -65,7 +65,10 @@ export function containerHealth(node: NodeSnapshot): Health | undefined {
 /** Whether a container's status is that of success, SIGKILL or SIGTERM. */
 export const isStoppedExitStatus = (status: string): boolean => /^Exited \((0|137|143)\)/.test(status);
 
-function unreachableHealth({ reason, cause, failure }: UnreachableAnswer, tls: NodeSnapshot['tls']): Health {
+function unreachableHealth(
+  { reason, cause, failure }: UnreachablePollResult,
+  tls: NodeSnapshot['tls'],
+): Health {
   if (failure) return createHealth('error', failureText(failure));
   if (reason === 'trust') {
     const what = text('TLS connection failed: {0}', cause);
@@ -81,27 +84,27 @@ const CERTIFICATE_ADVICE = text(
   'The node’s own configuration determines which certificates it trusts. Check tls-ca-cert-file and tls-auth-clients there.',
 );
 
-function failureText({ what, why, next }: NonNullable<UnreachableAnswer['failure']>): Text {
+function failureText({ what, why, next }: NonNullable<UnreachablePollResult['failure']>): Text {
   const message = why === undefined ? what : text('{0}: {1}', what, why);
   return next === undefined ? message : text('{0}. {1}', message, next);
 }
 
 /** Whether some servers have been found but have not answered yet, so that little can be said about the topology. */
-export const awaitsFirstAnswers = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.some((n) => n.answer.kind === 'pending' && !containerHealth(n));
+export const awaitsFirstPollResults = ({ nodes }: TopologySnapshot): boolean =>
+  nodes.some((n) => n.pollResult.kind === 'pending' && !healthIfContainerNotRunning(n));
 
 /** Health of one node, judged by its last answer. */
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
-  const healthFromContainer = containerHealth(node);
+  const healthFromContainer = healthIfContainerNotRunning(node);
   if (healthFromContainer) return healthFromContainer;
-  const healthFromAnswer = answerHealth(node, snapshot);
-  return (observedRole(node) && healthInPartition(node, healthFromAnswer, snapshot)) ?? healthFromAnswer;
+  const healthFromPoll = pollResultHealth(node, snapshot);
+  return (observedRole(node) && healthInPartition(node, healthFromPoll, snapshot)) ?? healthFromPoll;
 }
 
 /** Undefined if there is no partition, or if the node's own answer says more. */
 function healthInPartition(
   node: NodeSnapshot,
-  healthFromAnswer: Health,
+  healthFromPoll: Health,
   snapshot: TopologySnapshot,
 ): Health | undefined {
   const partition = observedPartitionOf(snapshot);
@@ -110,37 +113,37 @@ function healthInPartition(
   if (successor) return createHealth('error', text('does not know that {0} replaced it', successor.name));
   if (hasMasterAcrossPartition(node, partition, snapshot))
     return createHealth('warning', text('cut off from its master'));
-  if (sentinelViewsOf(node)[0]?.quorumVerdict.startsWith('NOQUORUM'))
+  if (sentinelViewsOf(node)[0]?.ckquorumReply.startsWith('NOQUORUM'))
     return createHealth('warning', text('too few sentinels on its side'));
-  return healthFromAnswer.level === 'ok' && isOnCutOffSide(node, partition)
+  return healthFromPoll.level === 'ok' && isOnCutOffSide(node, partition)
     ? createHealth('warning', text('cut off'))
     : undefined;
 }
 
-function answerHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
-  const { answer } = node;
-  switch (answer.kind) {
+function pollResultHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
+  const { pollResult } = node;
+  switch (pollResult.kind) {
     case 'pending':
     case 'notRunning':
       return createHealth('pending', text('not checked yet'));
     case 'notAsked':
-      return healthReportedByPeers(node, NOT_POLLED_TEXTS[answer.reason], snapshot);
+      return healthReportedByPeers(node, NOT_POLLED_TEXTS[pollResult.reason], snapshot);
     case 'unreachable':
-      return clientRefusalReason(node)
-        ? createHealth('error', text('rejects clients: {0}', answer.cause))
-        : unreachableHealth(answer, node.tls);
+      return whyServerRejectsClients(node)
+        ? createHealth('error', text('rejects clients: {0}', pollResult.cause))
+        : unreachableHealth(pollResult, node.tls);
     case 'sentinel':
-      return sentinelHealth(answer, snapshot);
+      return sentinelHealth(pollResult, snapshot);
     case 'data': {
-      if (answer.cluster?.state === 'fail' && awaitsManualWiring(snapshot))
+      if (pollResult.cluster?.state === 'fail' && awaitsManualSetup(snapshot))
         return createHealth('pending', describeJoinProgress(node, snapshot));
       // The node itself works. The error is with those that are missing, and with the topology.
-      if (answer.cluster?.state === 'fail') return createHealth('warning', text('cluster down'));
-      const replication = answer.replication;
-      if (replication.role === 'master') return masterHealth(node, answer.server, snapshot);
+      if (pollResult.cluster?.state === 'fail') return createHealth('warning', text('cluster down'));
+      const replication = pollResult.replication;
+      if (replication.role === 'master') return masterHealth(node, pollResult.server, snapshot);
       if (replication.syncInProgress && fullSyncState(node, snapshot) !== 'unlisted')
         return createHealth('warning', text('synchronizing with the master'));
-      if (replication.link === 'up') return linkedReplicaHealth(node, snapshot);
+      if (replication.linkStatus === 'up') return linkedReplicaHealth(node, snapshot);
       const downSeconds = replication.linkDownSeconds;
       // Servers report -1 if there never was a link.
       if (downSeconds === undefined || downSeconds < 0)
@@ -171,22 +174,22 @@ const NOT_POLLED_TEXTS: Readonly<Record<NotAskedReason, Text>> = {
 };
 
 /** Undefined for a node that was asked. */
-export const describeWhyNotPolled = ({ answer }: NodeSnapshot): Text | undefined =>
-  answer.kind === 'notAsked' ? NOT_POLLED_TEXTS[answer.reason] : undefined;
+export const describeWhyNotPolled = ({ pollResult }: NodeSnapshot): Text | undefined =>
+  pollResult.kind === 'notAsked' ? NOT_POLLED_TEXTS[pollResult.reason] : undefined;
 
 /** A node that was not asked never counts as healthy, and counts as unhealthy only if the other nodes say so. */
 function healthReportedByPeers(node: NodeSnapshot, why: Text, snapshot: TopologySnapshot): Health {
   const report = peerReportOn(node, snapshot);
   if (report?.isUp === false)
     return createHealth('error', text('the other nodes cannot reach it ({0})', why));
-  return report?.isLinked === false
+  return report?.isMasterLinkUp === false
     ? createHealth('warning', text('disconnected from its master'))
     : createHealth('pending', why);
 }
 
 /** Whether all that can be said about a node is that it was not asked. That is no problem. */
 export const isUnpolledWithoutProblem = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
-  node.answer.kind === 'notAsked' && nodeHealth(node, snapshot).level === 'pending';
+  node.pollResult.kind === 'notAsked' && nodeHealth(node, snapshot).level === 'pending';
 
 /** How far the user has got with a cluster node. */
 function describeJoinProgress(node: NodeSnapshot, { nodes }: TopologySnapshot): Text {
@@ -208,7 +211,7 @@ function masterHealth(node: NodeSnapshot, server: ServerFacts, snapshot: Topolog
 
 function linkedReplicaHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
   // Elsewhere, a finding reports the loop once it has lasted: replies from the middle of a failover can look like one.
-  if (awaitsManualWiring(snapshot) && isInReplicationLoop(node, snapshot))
+  if (awaitsManualSetup(snapshot) && isInReplicationLoop(node, snapshot))
     return createHealth('warning', text('in a loop of replicas'));
   const lag = sustainedLagBytes(node, snapshot);
   if (lag !== undefined) return createHealth('warning', text('{0} behind', formatBytes(lag)));
@@ -221,10 +224,10 @@ export function isBeingDemotedBySentinels(node: NodeSnapshot, snapshot: Topology
   if (snapshot.shape !== 'sentinel' || observedRole(node) !== 'master') return false;
   if ((masterChosenBySentinels(snapshot) ?? node) === node) return false;
   return snapshot.nodes.some(
-    ({ answer }) =>
-      answer.kind === 'sentinel' &&
-      !answer.tilt &&
-      answer.views[0]?.replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
+    ({ pollResult }) =>
+      pollResult.kind === 'sentinel' &&
+      !pollResult.isInTilt &&
+      pollResult.masterViews[0]?.replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
   );
 }
 
@@ -241,7 +244,7 @@ export function isAboutToBecomeReplica(node: NodeSnapshot, snapshot: TopologySna
     successorAcrossPartition(node, observedPartitionOf(snapshot))
   )
     return false;
-  const uptime = 'server' in node.answer ? node.answer.server.uptimeSeconds : undefined;
+  const uptime = 'server' in node.pollResult ? node.pollResult.server.uptimeSeconds : undefined;
   if ((uptime ?? Infinity) < START_GRACE_SECONDS) return true;
   const listedReplicas = snapshot.nodes.flatMap((one) => sentinelViewsOf(one)[0]?.replicas ?? []);
   return listedReplicas.some(
@@ -251,7 +254,7 @@ export function isAboutToBecomeReplica(node: NodeSnapshot, snapshot: TopologySna
 
 /** Whether a node was found not to respond, unlike one that has not been asked yet. */
 export const isNotResponding = (node: NodeSnapshot | undefined): boolean =>
-  node?.answer.kind === 'unreachable' || node?.answer.kind === 'notRunning';
+  node?.pollResult.kind === 'unreachable' || node?.pollResult.kind === 'notRunning';
 
 const MAX_LISTED_PROBLEMS = 2;
 
@@ -272,7 +275,7 @@ export function summarizeNodeProblems(
   // Nodes with the same kind of problem share the text of the first one.
   const groups = groupBy(
     unhealthy,
-    ({ n, health }) => `${health.sentence.key} ${n.answer.kind === 'unreachable' && n.answer.reason}`,
+    ({ n, health }) => `${health.sentence.key} ${n.pollResult.kind === 'unreachable' && n.pollResult.reason}`,
   );
   const texts = groups.slice(0, MAX_LISTED_PROBLEMS).map(([first, ...more]) => {
     const sentence = firstSentence(first.health.sentence);
@@ -319,20 +322,20 @@ export function monitoredMasterName(snapshot: TopologySnapshot): string {
 }
 
 /** Health of one sentinel, judged by its own answer. */
-function sentinelHealth(answer: SentinelAnswer, snapshot: TopologySnapshot): Health {
-  const [view] = answer.views;
-  if (awaitsManualWiring(snapshot) && !view?.quorumVerdict.startsWith('OK'))
+function sentinelHealth(pollResult: SentinelPollResult, snapshot: TopologySnapshot): Health {
+  const [view] = pollResult.masterViews;
+  if (awaitsManualSetup(snapshot) && !view?.ckquorumReply.startsWith('OK'))
     return createHealth('pending', view ? text('no quorum yet') : text('not monitoring yet'));
   if (!view) return createHealth('warning', text('does not monitor any master'));
-  if (answer.tilt) return createHealth('warning', text('in TILT mode: takes no action'));
+  if (pollResult.isInTilt) return createHealth('warning', text('in TILT mode: takes no action'));
   if (masterAddressIn(view) !== mostReportedMasterAddress(snapshot)) {
     const name = nodeNameAt(snapshot, view.masterIp, view.masterPort);
     return createHealth('warning', text('reports a different master: {0}', name));
   }
   if (view.failoverState) return createHealth('warning', describeFailoverState(view.failoverState));
-  const showsQuorum = !answer.refused && !snapshot.manual?.hiddenFindings;
-  if (showsQuorum && !view.quorumVerdict.startsWith('OK'))
-    return createHealth('error', text('{0}', view.quorumVerdict));
+  const showsQuorum = !pollResult.refusedCommand && !snapshot.manualMode?.findingsObstacle;
+  if (showsQuorum && !view.ckquorumReply.startsWith('OK'))
+    return createHealth('error', text('{0}', view.ckquorumReply));
   if (view.flags.includes('o_down')) return createHealth('warning', text('master is down, others agree'));
   if (view.flags.includes('s_down')) return createHealth('warning', text('considers the master down'));
   return createHealth('ok', showsQuorum ? text('quorum reachable') : text('responding'));

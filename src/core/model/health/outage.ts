@@ -1,9 +1,9 @@
-import { isUnpolledAndNotReportedDown } from '../answers/peer-reports';
-import { clientRefusalReason, deniesUsAccess } from '../answers/refusals';
-import { clusterViewOf, isMasterReportedByPeer, myselfEntryOf, reportsClusterDown } from '../cluster-facts';
+import { clusterViewOf, isMasterAccordingToPeers, myselfEntryOf, reportsClusterDown } from '../cluster-facts';
 import { formatDuration } from '../format';
-import { awaitsManualWiring } from '../manual-mode';
+import { awaitsManualSetup } from '../manual-mode';
 import { shortPodStatus } from '../observed/pod-facts';
+import { isUnpolledAndNotReportedDown } from '../poll-results/peer-reports';
+import { deniesUsAccess, whyServerRejectsClients } from '../poll-results/refusals';
 import { isMajority } from '../sizes';
 import { formatSlots } from '../slot-ranges';
 import { slotsWithoutLiveMaster } from '../slots/slot-owners';
@@ -26,7 +26,7 @@ import {
 import { userActionTitle } from '../user-actions';
 import { onlyItem } from '../util/collections';
 import { areSentinelsWaitingToRetry, type FailoverProgress, failoversInProgress } from './failover-progress';
-import { awaitsFirstAnswers, nodeHealth } from './node-health';
+import { awaitsFirstPollResults, nodeHealth } from './node-health';
 
 /** A state in which a master is gone and nothing serves its data, with the cause and the effect on clients. */
 export interface Outage {
@@ -34,7 +34,7 @@ export interface Outage {
   /** The master that is gone; undefined if it cannot be identified or there are several. */
   readonly lostMaster: NodeSnapshot | undefined;
   /** The replica that is taking over, as soon as that is certain. */
-  readonly heir: NodeSnapshot | undefined;
+  readonly successor: NodeSnapshot | undefined;
   /** Whether a failover is in progress that can succeed. */
   readonly isFailingOver: boolean;
   /** The nodes that have the missing data and do not respond. */
@@ -50,11 +50,11 @@ export interface Outage {
 export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
   const nodes = dataNodes(snapshot);
   // A topology that is being created or is stopped as a whole is not an outage.
-  if (snapshot.state !== 'complete' || !nodes.some(isResponding) || awaitsFirstAnswers(snapshot))
+  if (snapshot.state !== 'complete' || !nodes.some(isResponding) || awaitsFirstPollResults(snapshot))
     return undefined;
-  if (awaitsManualWiring(snapshot)) return undefined;
+  if (awaitsManualSetup(snapshot)) return undefined;
   if (snapshot.shape === 'cluster') return clusterOutage(snapshot);
-  if (nodes.some((n) => observedRole(n) === 'master' || isMasterReportedByPeer(n, snapshot)))
+  if (nodes.some((n) => observedRole(n) === 'master' || isMasterAccordingToPeers(n, snapshot)))
     return undefined;
   const lostMaster = findLostMaster(nodes, snapshot);
   if (deniesUsAccess(lostMaster)) return undefined;
@@ -64,7 +64,7 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
   return {
     sentence: describeOutage(lostMaster, successor, failover),
     lostMaster,
-    heir: successor,
+    successor,
     isFailingOver: failover !== undefined,
     downNodes: downNodesAmong(nodes, snapshot),
     since: unresponsiveSince(lostMaster),
@@ -100,7 +100,7 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
             describeOutage(lostMaster, successor, failover))
           : text('Slots {0} are not served', formatSlots(unservedSlots, 3)),
     lostMaster,
-    heir: successor,
+    successor,
     isFailingOver: failovers.length > 0,
     downNodes,
     since: unresponsiveSince(lostMaster),
@@ -132,11 +132,11 @@ function describeWholeShardDown(
 
 /** Whether a node is a replica that an automatic failover may promote. */
 function canTakeOver(node: NodeSnapshot): boolean {
-  const { answer } = node;
-  if (answer.kind !== 'data' || answer.replication.role !== 'replica') return false;
-  const { priority, linkDownSeconds } = answer.replication;
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data' || pollResult.replication.role !== 'replica') return false;
+  const { priority, linkDownSeconds } = pollResult.replication;
   // A cluster does not elect a replica that has not been connected since it started, which reports -1.
-  return answer.cluster
+  return pollResult.cluster
     ? !myselfEntryOf(node)?.flags.includes('nofailover') && linkDownSeconds !== -1
     : priority !== 0;
 }
@@ -144,12 +144,12 @@ function canTakeOver(node: NodeSnapshot): boolean {
 /** A failover needs the quorum, and the votes of a majority of all sentinels. */
 function canSentinelsFailOver(snapshot: TopologySnapshot): boolean {
   const sentinels = sentinelNodes(snapshot);
-  const views = sentinels.flatMap(({ answer }) =>
-    answer.kind === 'sentinel' && !answer.tilt ? answer.views.slice(0, 1) : [],
+  const views = sentinels.flatMap(({ pollResult }) =>
+    pollResult.kind === 'sentinel' && !pollResult.isInTilt ? pollResult.masterViews.slice(0, 1) : [],
   );
   return (
     isMajority(views.length, sentinels.length) &&
-    views.some(({ quorumVerdict }) => quorumVerdict.startsWith('OK'))
+    views.some(({ ckquorumReply: quorumVerdict }) => quorumVerdict.startsWith('OK'))
   );
 }
 
@@ -166,7 +166,7 @@ export function healthDuringOutage(
 function describeLostMasters(masterlessShards: readonly Shard[], snapshot: TopologySnapshot): Text {
   const lostMasters = masterlessShards.flatMap((shard) => findLostMaster(shard.replicas, snapshot) ?? []);
   const unresponsiveMachines = lostMasters.map(({ container }) =>
-    container?.machineIsAway ? container?.machine : undefined,
+    container?.isMachineUnreachable ? container?.machine : undefined,
   );
   const [machine, ...others] = new Set(unresponsiveMachines);
   if (machine !== undefined && others.length === 0) return text('The machine {0} is not responding', machine);
@@ -176,7 +176,7 @@ function describeLostMasters(masterlessShards: readonly Shard[], snapshot: Topol
     : text('Not responding: {0}', nameList(names));
 }
 
-const isResponding = ({ answer }: NodeSnapshot): boolean => answer.kind === 'data';
+const isResponding = ({ pollResult }: NodeSnapshot): boolean => pollResult.kind === 'data';
 
 const downNodesAmong = (nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter((n) => !isResponding(n) && !isUnpolledAndNotReportedDown(n, snapshot));
@@ -193,7 +193,7 @@ function findLostMaster(
     .find(Boolean)
     ?.peers.filter(({ slots }) => slots.length > 0);
   const owner = downNodes.find((n) => owners?.some(({ ip, port }) => isNodeAtAddress(n, ip, port)));
-  return reportedMaster ?? owner ?? downNodes.find((n) => n.intended === 'master') ?? onlyItem(downNodes);
+  return reportedMaster ?? owner ?? downNodes.find((n) => n.intendedRole === 'master') ?? onlyItem(downNodes);
 }
 
 /** The replica that the leading sentinel has chosen. */
@@ -213,8 +213,10 @@ function describeOutage(
 }
 
 function unresponsiveSince(node: NodeSnapshot | undefined): number | undefined {
-  const answer = node?.answer;
-  return answer?.kind === 'notRunning' || answer?.kind === 'unreachable' ? answer.since : undefined;
+  const pollResult = node?.pollResult;
+  return pollResult?.kind === 'notRunning' || pollResult?.kind === 'unreachable'
+    ? pollResult.since
+    : undefined;
 }
 
 /** The exit code of a container that has exited, from the engine's status. */
@@ -223,15 +225,16 @@ export const containerExitCode = (container: ContainerFacts | undefined): string
 
 function describeCause(lostMaster: NodeSnapshot | undefined): Text {
   if (!lostMaster) return text('No node reports that it is the master');
-  const { container, answer } = lostMaster;
+  const { container, pollResult } = lostMaster;
   const code = containerExitCode(container);
   if (lostMaster.pod && lostMaster.pod.state !== 'running')
     return text('{0}', shortPodStatus(lostMaster.pod));
   if (container?.state === 'paused') return text('Paused');
   if (code !== undefined) return text('Exited with code {0}', code);
-  if (container?.cutOffFrom !== undefined) return text('Cut off from its network');
-  if (container?.machineIsAway) return text('Its machine {0} is not responding', container?.machine ?? '');
-  if (answer.kind === 'unreachable') return text('Not responding: {0}', answer.cause);
+  if (container?.disconnectedFromNetwork !== undefined) return text('Cut off from its network');
+  if (container?.isMachineUnreachable)
+    return text('Its machine {0} is not responding', container?.machine ?? '');
+  if (pollResult.kind === 'unreachable') return text('Not responding: {0}', pollResult.cause);
   return container ? text('Its container is not running') : text('The other nodes cannot reach it');
 }
 
@@ -244,12 +247,12 @@ const manualRecoveryAdvice = (lostMaster: NodeSnapshot | undefined, snapshot: To
 
 /** Advice on how to make a lost master respond again. */
 function bringBackAdvice(node: NodeSnapshot): Text {
-  const { name, container, answer } = node;
-  if (clientRefusalReason(node) || (answer.kind === 'unreachable' && answer.reason === 'loading'))
+  const { name, container, pollResult } = node;
+  if (whyServerRejectsClients(node) || (pollResult.kind === 'unreachable' && pollResult.reason === 'loading'))
     return text('Wait for {0}', name);
   if (!container) return text('See the findings for how to repair it');
-  if (container?.machineIsAway) return text('Start the machine {0}', container?.machine ?? '');
-  if (container?.cutOffFrom !== undefined) return text('Reconnect {0} to its network', name);
+  if (container?.isMachineUnreachable) return text('Start the machine {0}', container?.machine ?? '');
+  if (container?.disconnectedFromNetwork !== undefined) return text('Reconnect {0} to its network', name);
   if (container?.state === 'paused') return text('Unpause {0}', name);
   return container?.state === 'running' ? text('Restart {0}', name) : text('Start {0}', name);
 }

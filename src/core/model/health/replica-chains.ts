@@ -1,4 +1,4 @@
-import { awaitsManualWiring } from '../manual-mode';
+import { awaitsManualSetup } from '../manual-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import {
   masterOf,
@@ -66,7 +66,7 @@ export function isOrphanedReplica(node: NodeSnapshot, snapshot: TopologySnapshot
   // Once the nodes are wired, replies from the middle of a failover can look like a loop.
   return (
     masterOf(topmostNode, snapshot) === topmostNode ||
-    (awaitsManualWiring(snapshot) && observedRole(topmostNode) !== undefined)
+    (awaitsManualSetup(snapshot) && observedRole(topmostNode) !== undefined)
   );
 }
 

@@ -1,5 +1,5 @@
-import { isNodeSlow } from '../answers/slow-nodes';
 import { shortNameList } from '../node-names';
+import { isNodeSlow } from '../poll-results/slow-nodes';
 import { type Finding, oncePerSnapshot } from '../rules/rule';
 import type { Health, HealthLevel, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { joinTexts, type Text, text } from '../text';
@@ -25,7 +25,7 @@ export interface TopologyDisplayState {
   /** The operation that is shown in place of the health; undefined if there is none, or a problem matters more. */
   readonly operationTitle?: Text;
   /** Whether the health would be different without the operations. */
-  readonly isExplainedByOperations: boolean;
+  readonly areSymptomsExpected: boolean;
 }
 
 export const isWarningOrError = (level: HealthLevel): boolean => level === 'warning' || level === 'error';
@@ -36,14 +36,14 @@ export const isWarningOrError = (level: HealthLevel): boolean => level === 'warn
  */
 export const toDisplaySnapshot = oncePerSnapshot((snapshot: TopologySnapshot): TopologySnapshot => {
   const nodes = snapshot.nodes.map((node): NodeSnapshot => {
-    const { answer } = node;
+    const { pollResult } = node;
     if (
-      answer.kind !== 'unreachable' ||
+      pollResult.kind !== 'unreachable' ||
       !isNodeSlow(node, snapshot) ||
       explainNodeSymptomByOperations(node, snapshot)
     )
       return node;
-    return { ...node, isSlow: true, answer: answer.unanswered?.last ?? { kind: 'pending' } };
+    return { ...node, isSlow: true, pollResult: pollResult.unanswered?.last ?? { kind: 'pending' } };
   });
   return nodes.some((node) => node.isSlow) ? { ...snapshot, nodes } : snapshot;
 });
@@ -96,7 +96,7 @@ export function displayStateOf(
   if (hasProblem) return state;
   // An old answer confirms nothing, and that it contradicts newer ones is no problem.
   const sentence = text('{0}: {1}', shortNameList(slowNodes), text('slow to reply'));
-  return { health: { level: 'pending', sentence }, findings: state.findings, isExplainedByOperations: true };
+  return { health: { level: 'pending', sentence }, findings: state.findings, areSymptomsExpected: true };
 }
 
 /** Findings may be a round behind the snapshot, so the one about a partition would outlast its heal. */
@@ -125,7 +125,7 @@ function stateOfPartitioning(
     health: { level: 'pending', sentence: operationTitle },
     findings: withoutPartitionFindings(allFindings),
     operationTitle,
-    isExplainedByOperations: true,
+    areSymptomsExpected: true,
   };
 }
 
@@ -139,7 +139,7 @@ function stateDuringOperations(
   const unexplainedState = {
     health: topologyHealthWithFindings(snapshot, allFindings),
     findings: allFindings,
-    isExplainedByOperations: false,
+    areSymptomsExpected: false,
   };
   if (!operation || !isInOperationTransition(snapshot)) return unexplainedState;
   const explainedIds = new Set(
@@ -158,7 +158,7 @@ function stateDuringOperations(
     explainedIds.size > 0 ||
     unexplainedNodes.length < nodes.length ||
     (topologyHealth(snapshot).level === 'error' &&
-      !unhealthyNodes.some((node) => node.intended === 'sentinel' || !isNotResponding(node)));
+      !unhealthyNodes.some((node) => node.intendedRole === 'sentinel' || !isNotResponding(node)));
   if (!isExplained && (!unfinishedOperation || isWarningOrError(unexplainedState.health.level)))
     return unexplainedState;
   const [worstFinding] = seriousFindings(findings);
@@ -170,8 +170,8 @@ function stateDuringOperations(
       health: { level: 'pending', sentence: doing },
       findings,
       operationTitle: doing,
-      isExplainedByOperations: isExplained,
+      areSymptomsExpected: isExplained,
     };
   const level = worseHealthLevel(problems.level, worstFinding?.severity === 'error' ? 'error' : 'warning');
-  return { health: { level, sentence }, findings, isExplainedByOperations: isExplained };
+  return { health: { level, sentence }, findings, areSymptomsExpected: isExplained };
 }

@@ -1,12 +1,12 @@
+import { areAllNodesStopped } from '../capabilities';
+import { claimedSlotsOf, clusterPeersOf, configEpochOf, reportsClusterDown } from '../cluster-facts';
+import { shortNameList } from '../node-names';
 import {
   isPeerFailing,
   type PeerReport,
   peerReportsIn,
   serversInSentinelView,
-} from '../answers/peer-reports';
-import { areAllNodesStopped } from '../capabilities';
-import { claimedSlotsOf, clusterPeersOf, configEpochOf, reportsClusterDown } from '../cluster-facts';
-import { shortNameList } from '../node-names';
+} from '../poll-results/peer-reports';
 import { isMajority } from '../sizes';
 import { intersectSlots } from '../slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -20,9 +20,9 @@ export interface PartitionSide {
   /** The nodes that this side takes for masters, on either side. */
   readonly masters: readonly NodeSnapshot[];
   /** The nodes that this side considers down. */
-  readonly down: readonly NodeSnapshot[];
+  readonly nodesSeenAsDown: readonly NodeSnapshot[];
   /** How many of the sentinels, or of the cluster's masters, respond on this side. Undefined without any. */
-  readonly votes: { readonly here: number; readonly all: number } | undefined;
+  readonly voterCounts: { readonly here: number; readonly all: number } | undefined;
   /** The failed masters whose slots keep a cluster down on this side, although it has a majority. */
   readonly mastersWithUncoveredSlots: readonly NodeSnapshot[];
 }
@@ -31,7 +31,7 @@ export interface PartitionSide {
 export interface RivalMasters {
   readonly masters: readonly [NodeSnapshot, NodeSnapshot];
   /** The one that the other has replaced, if the nodes tell. */
-  readonly replaced: NodeSnapshot | undefined;
+  readonly replacedMaster: NodeSnapshot | undefined;
 }
 
 /** A recorded partition, as the nodes experience it. */
@@ -50,7 +50,7 @@ export const observedPartitionOf = memoizeByObject(
     const { partition, nodes, state } = snapshot;
     if (!partition || state !== 'complete' || areAllNodesStopped(snapshot)) return undefined;
     const { chosen, rest } = Object.groupBy(nodes, ({ id }) =>
-      partition.nodes.includes(id) ? 'chosen' : 'rest',
+      partition.cutOffNodeIds.includes(id) ? 'chosen' : 'rest',
     );
     if (!chosen || !rest) return undefined;
     return {
@@ -72,7 +72,7 @@ export const successorAcrossPartition = (
   partition: ObservedPartition | undefined,
 ): NodeSnapshot | undefined =>
   partition?.rivalMasters
-    .find(({ replaced }) => replaced?.id === node.id)
+    .find(({ replacedMaster: replaced }) => replaced?.id === node.id)
     ?.masters.find(({ id }) => id !== node.id);
 
 type PeerAddress = Pick<PeerReport, 'ip' | 'port'>;
@@ -94,7 +94,9 @@ function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Par
     : snapshot.nodes.filter((candidate) =>
         nodes.some((node) => masterReportedBy(node, snapshot) === candidate),
       );
-  const voters = isCluster ? masters : snapshot.nodes.filter(({ intended }) => intended === 'sentinel');
+  const voters = isCluster
+    ? masters
+    : snapshot.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
   const votersHere = voters.filter((node) => nodes.includes(node) && observedRole(node)).length;
   // Without `cluster-require-full-coverage`, a node that reaches a majority of the masters would not report the cluster down.
   const uncovered = isMajority(votersHere, voters.length)
@@ -104,8 +106,8 @@ function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Par
     nodes,
     masters,
     mastersWithUncoveredSlots: uncovered,
-    down: nodesReportedBy(peersConsideredDownBy),
-    votes: voters.length > 0 ? { here: votersHere, all: voters.length } : undefined,
+    nodesSeenAsDown: nodesReportedBy(peersConsideredDownBy),
+    voterCounts: voters.length > 0 ? { here: votersHere, all: voters.length } : undefined,
   };
 }
 
@@ -124,7 +126,7 @@ function peersConsideredDownBy(node: NodeSnapshot): readonly PeerAddress[] {
   const peers = clusterPeersOf(node);
   return peers.length > 0
     ? peers.filter(isPeerFailing)
-    : peerReportsIn(node.answer).filter(({ isUp }) => !isUp);
+    : peerReportsIn(node.pollResult).filter(({ isUp }) => !isUp);
 }
 
 function rivalsAmong(
@@ -140,7 +142,7 @@ function rivalsAmong(
           ? [
               {
                 masters,
-                replaced:
+                replacedMaster:
                   configEpochOf(cutOffMaster) < configEpochOf(otherMaster) ? cutOffMaster : otherMaster,
               },
             ]
@@ -150,16 +152,16 @@ function rivalsAmong(
         : continuesHistoryOf(otherMaster, cutOffMaster)
           ? otherMaster
           : authoritativeMaster(snapshot);
-      return [{ masters, replaced: successor && masters.find((node) => node !== successor) }];
+      return [{ masters, replacedMaster: successor && masters.find((node) => node !== successor) }];
     }),
   );
 }
 
 /** Whether a node was promoted from the history that another one still writes. */
-const continuesHistoryOf = ({ answer }: NodeSnapshot, { answer: other }: NodeSnapshot): boolean =>
-  answer.kind === 'data' &&
+const continuesHistoryOf = ({ pollResult }: NodeSnapshot, { pollResult: other }: NodeSnapshot): boolean =>
+  pollResult.kind === 'data' &&
   other.kind === 'data' &&
-  answer.replication.former?.id === other.replication.replicationId;
+  pollResult.replication.formerHistory?.id === other.replication.replicationId;
 
 /** Why a side of a cluster is down in spite of its majority; undefined if it is not. */
 export const describeUncoveredSlots = ({ mastersWithUncoveredSlots }: PartitionSide): Text | undefined =>

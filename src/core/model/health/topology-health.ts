@@ -1,12 +1,12 @@
-import { deniesUsAccess, writeErrorCode } from '../answers/refusals';
 import {
   claimedSlotsOf,
-  isMasterReportedByPeer,
+  isMasterAccordingToPeers,
   reportsClusterDown,
-  slotsReportedByPeer,
+  slotsAccordingToPeers,
 } from '../cluster-facts';
-import { awaitsManualWiring } from '../manual-mode';
+import { awaitsManualSetup } from '../manual-mode';
 import { shortNameList } from '../node-names';
+import { deniesUsAccess, writeErrorCode } from '../poll-results/refusals';
 import { mayNodeRunOutsideEngine } from '../rules/address-kind';
 import { type Finding, repairableFindings, rootCausesIn } from '../rules/rule';
 import { describeFindingGroup, groupSimilarFindings } from '../rules/symptoms';
@@ -28,9 +28,9 @@ import {
 import { describeMissingParts } from './describe-missing';
 import { describePartition, partitionHeadline, partitionHurtsClients } from './describe-split';
 import {
-  awaitsFirstAnswers,
-  containerHealth,
+  awaitsFirstPollResults,
   createHealth,
+  healthIfContainerNotRunning,
   isAboutToBecomeReplica,
   isNotResponding,
   isUnpolledWithoutProblem,
@@ -44,7 +44,7 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
   const nodes = dataNodes(snapshot);
   const masters = nodes.filter((n) => observedRole(n) === 'master' && !isAboutToBecomeReplica(n, snapshot));
   const problems = summarizeNodeProblems(nodes, snapshot);
-  const master = masters[0] ?? nodes.find((n) => isMasterReportedByPeer(n, snapshot));
+  const master = masters[0] ?? nodes.find((n) => isMasterAccordingToPeers(n, snapshot));
   if (!master) {
     const mayBeUp = nodes
       .map((n) => masterOf(n, snapshot))
@@ -84,7 +84,7 @@ function sentinelsHealth(snapshot: TopologySnapshot): Health {
     return createHealth('ok', text('no sentinel was queried'));
   const healthy = sentinels.filter((n) => nodeHealth(n, snapshot).level === 'ok');
   // Sentinels in TILT mode may well name the same master.
-  const agreement = sentinels.some(({ answer }) => answer.kind === 'sentinel' && answer.tilt)
+  const agreement = sentinels.some(({ pollResult }) => pollResult.kind === 'sentinel' && pollResult.isInTilt)
     ? text('{0} of {1} sentinels can act', healthy.length, sentinels.length)
     : text('{0} of {1} sentinels agree', healthy.length, sentinels.length);
   if (healthy.length === sentinels.length) return createHealth('ok', agreement);
@@ -117,46 +117,53 @@ function healthOfCheckedNodes(snapshot: TopologySnapshot): Health {
   if (partition) {
     const { texts } = summarizeNodeProblems(snapshot.nodes.filter(isNotResponding), snapshot);
     const level =
-      !awaitsFirstAnswers(snapshot) && partitionHurtsClients(partition, snapshot) ? 'error' : 'warning';
+      !awaitsFirstPollResults(snapshot) && partitionHurtsClients(partition, snapshot) ? 'error' : 'warning';
     return createHealth(level, joinTexts([describePartition(partition), ...texts], '; '));
   }
   const baseHealth = baseHealthOf(snapshot);
-  const progress = snapshot.manual?.progress;
-  if (progress && (baseHealth.level === 'ok' || (awaitsManualWiring(snapshot) && baseHealth.level !== 'off')))
-    return workInProgressHealth(snapshot, progress);
+  const progress = snapshot.manualMode?.progress;
+  if (progress && (baseHealth.level === 'ok' || (awaitsManualSetup(snapshot) && baseHealth.level !== 'off')))
+    return operationInProgressHealth(snapshot, progress);
   const rejectsWrites = mastersOf(snapshot).some(
-    ({ answer }) => 'server' in answer && writeErrorCode(answer.server),
+    ({ pollResult }) => 'server' in pollResult && writeErrorCode(pollResult.server),
   );
   if (baseHealth.level === 'warning' && rejectsWrites) return createHealth('error', baseHealth.sentence);
   // An error may be premature: a master that seems to be missing may be the node that has not answered yet.
-  return baseHealth.level === 'error' && awaitsFirstAnswers(snapshot)
+  return baseHealth.level === 'error' && awaitsFirstPollResults(snapshot)
     ? createHealth('pending', text('Checking its nodes'))
     : baseHealth;
 }
 
 /** A topology on which the user is still at work is neither healthy nor broken. Mistakes in it are left to the findings. */
-function workInProgressHealth(snapshot: TopologySnapshot, progress: Text): Health {
+function operationInProgressHealth(snapshot: TopologySnapshot, progress: Text): Health {
   const { level, texts } = summarizeNodeProblems(snapshot.nodes.filter(isNotResponding), snapshot);
   return createHealth(worseHealthLevel('pending', level), joinTexts([progress, ...texts], '; '));
 }
 
 function baseHealthOf(snapshot: TopologySnapshot): Health {
   if (snapshot.state === 'creating') return createHealth('pending', text('Being created'));
-  const { name, missing, nodes } = snapshot;
-  if (missing && (missing.network || missing.holder || !nodes.some((n) => n.container?.state === 'running')))
+  const { name, missingParts: missing, nodes } = snapshot;
+  if (
+    missing &&
+    (missing.isNetworkMissing ||
+      missing.isNetworkHolderMissing ||
+      !nodes.some((n) => n.container?.state === 'running'))
+  )
     return createHealth('error', describeMissingParts(name, missing));
   if (snapshot.nodes.length === 0) return createHealth('warning', text('Only its network or volumes remain'));
   if (snapshot.state === 'incomplete') return createHealth('warning', text('Its creation was not finished'));
   if (snapshot.state === 'partial')
     return createHealth('warning', text('Some of its containers are missing'));
-  if (snapshot.nodes.every((n) => ['off', 'pending'].includes(containerHealth(n)?.level ?? 'ok'))) {
+  if (
+    snapshot.nodes.every((n) => ['off', 'pending'].includes(healthIfContainerNotRunning(n)?.level ?? 'ok'))
+  ) {
     const count = snapshot.nodes.length;
     return createHealth(
       'off',
       count === 1 ? text('Its node is stopped') : text('All {0} nodes are stopped', count),
     );
   }
-  if (snapshot.nodes.every((n) => n.answer.kind === 'pending'))
+  if (snapshot.nodes.every((n) => n.pollResult.kind === 'pending'))
     return createHealth('pending', text('Checking its nodes'));
   switch (snapshot.shape) {
     case 'replication':
@@ -177,7 +184,7 @@ function baseHealthOf(snapshot: TopologySnapshot): Health {
 /** Health of a cluster: are all slots served, do the nodes agree, does every master have a replica in sync? */
 function clusterHealth(snapshot: TopologySnapshot): Health {
   const unservedSlots = slotsWithoutLiveMaster(snapshot);
-  const { disputed } = slotOwners(snapshot);
+  const { disputedSlots: disputed } = slotOwners(snapshot);
   const servingShards = topologyStructure(snapshot).shards.filter(
     (s) => s.master && claimedSlotsOf(s.master).length > 0,
   );
@@ -199,7 +206,7 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
       text('{0} reports that the cluster is down', shortNameList(nodesReportingClusterDown)),
     );
   const masterCount =
-    servingShards.length + snapshot.nodes.filter((n) => slotsReportedByPeer(n, snapshot)?.length).length;
+    servingShards.length + snapshot.nodes.filter((n) => slotsAccordingToPeers(n, snapshot)?.length).length;
   const servedText =
     masterCount === 1
       ? text('All 16384 slots are served by one master')
@@ -207,7 +214,7 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
   const shardsWithoutSyncedReplica = servingShards.filter(
     (s) => !s.replicas.some((r) => observedRole(r) === 'replica' && nodeHealth(r, snapshot).level === 'ok'),
   );
-  const expectsReplicas = snapshot.nodes.some((n) => n.intended === 'replica');
+  const expectsReplicas = snapshot.nodes.some((n) => n.intendedRole === 'replica');
   const shardsMissingReplica = shardsWithoutSyncedReplica.filter(
     ({ master, replicas }) =>
       !(master && hasNoReplicaByChoice(master, snapshot)) &&
@@ -264,7 +271,7 @@ export function nodeHealthWithFindings(
   findings: readonly Finding[],
 ): Health {
   const finding = baseHealth.level === 'ok' ? worstFindingOn(nodeId, findings).finding : undefined;
-  const sentence = finding?.brief ?? finding?.what ?? baseHealth.sentence;
+  const sentence = finding?.messageWithoutNodes ?? finding?.what ?? baseHealth.sentence;
   return { level: nodeLevelWithFindings(nodeId, baseHealth.level, findings), sentence };
 }
 
@@ -273,13 +280,14 @@ export function nodeHealthWithFindings(
  */
 export const isMentionedInFindings = (
   findings: readonly Finding[],
-  { id, name, answer }: NodeSnapshot,
+  { id, name, pollResult }: NodeSnapshot,
 ): boolean =>
   findings.some(
     ({ severity, nodes, evidence }) =>
       severity !== 'info' &&
       (nodes.includes(id) ||
-        (answer.kind === 'notAsked' && evidence.some(({ words }) => words.startsWith(`${name} `)))),
+        (pollResult.kind === 'notAsked' &&
+          evidence.some(({ content: words }) => words.startsWith(`${name} `)))),
   );
 
 /** Health of a topology including its findings, in one sentence: the worst problem, and how many others there are. */

@@ -35,7 +35,7 @@ export const officialImage = ({ product, major, minor }: Omit<ServerVersion, 'fu
   `${product === 'valkey' ? 'valkey/valkey' : 'redis'}:${major}.${minor}`;
 
 /** Advice for images that cannot be used. */
-export const CHOOSE_OFFICIAL_IMAGE = text(
+export const OFFICIAL_IMAGE_ADVICE = text(
   'Choose an image such as {0} or {1}.',
   DEFAULT_IMAGE,
   NEWEST_VALKEY_IMAGE,

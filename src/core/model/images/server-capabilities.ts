@@ -1,5 +1,10 @@
 /** What servers can do, by their version. Code asks for a capability by name and compares no version numbers itself. */
-import { isVersionAtLeast, parseRelease, type ReportedVersion, type ServerVersion } from './server-version';
+import {
+  isVersionAtLeast,
+  parseMajorMinorVersion,
+  type ReportedVersion,
+  type ServerVersion,
+} from './server-version';
 
 type FirstRelease = readonly [major: number, minor: number];
 
@@ -128,7 +133,7 @@ function hasCapability(
   server: VersionedServer | undefined,
   capability: ServerCapability,
 ): boolean | undefined {
-  const release = server && ('major' in server ? server : parseRelease(server.version));
+  const release = server && ('major' in server ? server : parseMajorMinorVersion(server.version));
   if (!server || !release) return undefined;
   const firstReleases: FirstReleases = CAPABILITIES[capability];
   const first = firstReleases[server.product];

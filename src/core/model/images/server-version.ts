@@ -11,13 +11,13 @@ export interface ReportedVersion {
   readonly version: string;
 }
 
-interface Release {
+interface MajorMinorVersion {
   readonly major: number;
   readonly minor: number | undefined;
 }
 
 /** The numbers at the start of a version such as `7.2.4`; undefined if it does not start with a number. */
-export function parseRelease(version: string): Release | undefined {
+export function parseMajorMinorVersion(version: string): MajorMinorVersion | undefined {
   const [, major, minor] = /^(\d+)(?:\.(\d+))?/.exec(version) ?? [];
   if (major === undefined) return undefined;
   return { major: Number(major), minor: minor === undefined ? undefined : Number(minor) };
@@ -25,7 +25,7 @@ export function parseRelease(version: string): Release | undefined {
 
 /** Undefined unless the version has a major and a minor number. */
 export function serverVersionOf({ product, version }: ReportedVersion): ServerVersion | undefined {
-  const release = parseRelease(version);
+  const release = parseMajorMinorVersion(version);
   if (release?.minor === undefined) return undefined;
   return { product, full: version, major: release.major, minor: release.minor };
 }
@@ -43,7 +43,7 @@ export function parseServerVersion(output: string): ServerVersion | undefined {
 export const withoutPatchNumber = (version: string): string => version.split('.', 2).join('.');
 
 /** Compares with a version that comes from data. To find out what a server can do, use `server-capabilities.ts`. */
-export function isVersionAtLeast(release: Release, major: number, minor: number): boolean {
+export function isVersionAtLeast(release: MajorMinorVersion, major: number, minor: number): boolean {
   return release.major > major || (release.major === major && (release.minor ?? 0) >= minor);
 }
 

@@ -13,11 +13,11 @@ export type WriteLikelihood = 'none' | 'possible' | 'certain';
 export interface DiscardedRangeFacts {
   readonly bytes: number;
   /** From when the successor noticed that its link was gone until the range ended. */
-  readonly seconds: number;
+  readonly durationSeconds: number;
   /** Whether that link had worked until then. */
   readonly wasLinkAlive: boolean;
   /** `repl-ping-replica-period` */
-  readonly pingSeconds: number;
+  readonly pingPeriodSeconds: number;
   /** The reply of the master that wrote the range to INFO ALL; undefined if it has restarted since, or does not respond. */
   readonly info: InfoFields | undefined;
 }
@@ -53,7 +53,7 @@ export function likelihoodOfWritesInRange(
   topology: TopologySnapshot,
   facts: DiscardedRangeFacts,
 ): WriteLikelihood {
-  const { bytes, seconds, info } = facts;
+  const { bytes, durationSeconds: seconds, info } = facts;
   const expectedTraffic = estimateBackgroundTraffic(
     topology,
     facts,
@@ -97,7 +97,7 @@ function failureDetectionSeconds({ nodes, spec }: TopologySnapshot): number {
 
 function estimateBackgroundTraffic(
   topology: TopologySnapshot,
-  { pingSeconds }: DiscardedRangeFacts,
+  { pingPeriodSeconds: pingSeconds }: DiscardedRangeFacts,
   seconds: number,
 ): BackgroundTraffic {
   return {
@@ -157,7 +157,7 @@ function matchesBackgroundTraffic(bytes: number, background: BackgroundTraffic, 
 
 /** Messages are replicated too, except in a cluster. A replica gets each hello message twice: directly, and from its master. */
 function hasOtherPublishers(info: InfoFields, sentinels: number): boolean {
-  const calls = (command: string): number => parseCommandCounts(info).get(command)?.done ?? 0;
+  const calls = (command: string): number => parseCommandCounts(info).get(command)?.executed ?? 0;
   const hellos = sentinels * (2 * (Number(info.get('uptime_in_seconds')) / HELLO_INTERVAL_SECONDS) + 10);
   return info.get('cluster_enabled') !== '1' && calls('publish') + calls('spublish') > hellos;
 }

@@ -4,26 +4,26 @@ import type { Backup } from '../backup';
 import { endOfStream, type StreamPosition } from '../copies/copy';
 import type { TopologySnapshot } from '../snapshot';
 import { dataNodes, findNodeAt, mastersOf, observedRole } from '../topology';
+import { type DivergencePoint, lastSharedOffset, streamPositionOf } from './divergence-points';
 import {
+  divergencePointsInLogsAndInfo,
   type FailedResync,
   type LoggedPromotion,
   type ReplicationLogs,
-  streamForksInLogsAndInfo,
 } from './replication-log';
-import { lastSharedOffset, type StreamFork, streamPositionOf } from './stream-forks';
 
 /** A part of a master's stream that the master which replaced it does not have. Nodes are given by id. */
-export interface DiscardedRange {
+export interface DiscardedStreamRange {
   /** The master that wrote it. */
   readonly node: string;
-  readonly heir: string;
+  readonly successor: string;
   /** The offset of the last byte before the range. */
-  readonly after: number;
+  readonly afterOffset: number;
   readonly end: StreamPosition;
   /** False if only a replica discarded it, after the master had gone. */
-  readonly wasMaster: boolean;
+  readonly wasDiscardedByMaster: boolean;
   /** When it was discarded, by the server's clock. Undefined if no log tells. */
-  readonly at: number | undefined;
+  readonly discardedAt: number | undefined;
   /** The promotion at which the streams parted, if a log has it. */
   readonly promotion: Partial<LoggedPromotion> | undefined;
   readonly backup: Backup | undefined;
@@ -36,7 +36,10 @@ const LINK_LOSS_TOLERANCE_MS = 1000;
  * Whether the successor heard from the master until their link ended. Otherwise, the range may have begun long before
  * that.
  */
-export const wasLinkAliveUntilLost = ({ node, promotion }: DiscardedRange, logs: ReplicationLogs): boolean =>
+export const wasLinkAliveUntilLost = (
+  { node, promotion }: DiscardedStreamRange,
+  logs: ReplicationLogs,
+): boolean =>
   logs
     .get(node)
     ?.replicaLostTimes.some(
@@ -44,14 +47,14 @@ export const wasLinkAliveUntilLost = ({ node, promotion }: DiscardedRange, logs:
     ) === true;
 
 interface StreamDivergence {
-  readonly heir: string;
-  readonly after: number;
+  readonly successor: string;
+  readonly afterOffset: number;
 }
 
 interface StreamHistory {
   readonly topology: TopologySnapshot;
   readonly logs: ReplicationLogs;
-  readonly forks: readonly (StreamFork & Partial<LoggedPromotion>)[];
+  readonly divergencePoints: readonly (DivergencePoint & Partial<LoggedPromotion>)[];
 }
 
 /** At most one for each stream. @param backups newest first */
@@ -59,8 +62,8 @@ export function findDiscardedRanges(
   topology: TopologySnapshot,
   logs: ReplicationLogs,
   backups: readonly Backup[],
-): DiscardedRange[] {
-  const history = { topology, logs, forks: streamForksInLogsAndInfo(topology, logs) };
+): DiscardedStreamRange[] {
+  const history = { topology, logs, divergencePoints: divergencePointsInLogsAndInfo(topology, logs) };
   const topologyBackups = backups.filter((backup) => backup.topology.id === topology.id);
   const ranges = [
     ...[...logs].flatMap(([node, { failedResyncs }]) =>
@@ -68,21 +71,27 @@ export function findDiscardedRanges(
     ),
     ...topologyBackups.flatMap((backup) => rangeInBackup(history, backup) ?? []),
   ].filter(
-    ({ after, end }) =>
-      after < end.offset && (divergenceFromClosestMaster(history, end)?.after ?? 0) < end.offset,
+    ({ afterOffset: after, end }) =>
+      after < end.offset && (divergenceFromClosestMaster(history, end)?.afterOffset ?? 0) < end.offset,
   );
   return [...Map.groupBy(ranges, ({ end }) => end.replicationId).values()].map(mergeRanges);
 }
 
 /** The master's own account comes before those of its replicas, which may have received less. */
-function mergeRanges(ranges: readonly DiscardedRange[]): DiscardedRange {
+function mergeRanges(ranges: readonly DiscardedStreamRange[]): DiscardedStreamRange {
   const best = ranges.reduce((a, b) =>
-    (Number(b.wasMaster) - Number(a.wasMaster) || b.end.offset - a.end.offset) > 0 ? b : a,
+    (Number(b.wasDiscardedByMaster) - Number(a.wasDiscardedByMaster) || b.end.offset - a.end.offset) > 0
+      ? b
+      : a,
   );
   return { ...best, backup: ranges.find(({ backup }) => backup)?.backup };
 }
 
-function rangeInLog(history: StreamHistory, node: string, resync: FailedResync): DiscardedRange | undefined {
+function rangeInLog(
+  history: StreamHistory,
+  node: string,
+  resync: FailedResync,
+): DiscardedStreamRange | undefined {
   const { position: end, wasMaster, at } = resync;
   const divergence = findDivergence(history, end);
   if (!divergence) return undefined;
@@ -91,60 +100,80 @@ function rangeInLog(history: StreamHistory, node: string, resync: FailedResync):
   const writerId = wasMaster
     ? node
     : promotion?.master && findNodeAt(history.topology, ...promotion.master)?.id;
-  if (writerId === undefined || writerId === divergence.heir) return undefined;
-  return { node: writerId, ...divergence, end, wasMaster, at, promotion, backup: undefined };
+  if (writerId === undefined || writerId === divergence.successor) return undefined;
+  return {
+    node: writerId,
+    ...divergence,
+    end,
+    wasDiscardedByMaster: wasMaster,
+    discardedAt: at,
+    promotion,
+    backup: undefined,
+  };
 }
 
 /** A paused master was backed up with its position, and has become a replica since. */
-function rangeInBackup(history: StreamHistory, backup: Backup): DiscardedRange | undefined {
+function rangeInBackup(history: StreamHistory, backup: Backup): DiscardedStreamRange | undefined {
   const end = backup.ownWrites?.end;
   const node = dataNodes(history.topology).find(({ name }) => name === backup.shards[0]?.node);
   const divergence =
     end && node && observedRole(node) === 'replica' ? findDivergence(history, end) : undefined;
   if (!end || !node || !divergence) return undefined;
   const promotion = promotionAt(history, end, divergence);
-  return { node: node.id, ...divergence, end, wasMaster: true, at: undefined, promotion, backup };
+  return {
+    node: node.id,
+    ...divergence,
+    end,
+    wasDiscardedByMaster: true,
+    discardedAt: undefined,
+    promotion,
+    backup,
+  };
 }
 
 const promotionAt = (
-  { forks }: StreamHistory,
+  { divergencePoints }: StreamHistory,
   end: StreamPosition,
-  { after }: StreamDivergence,
-): StreamHistory['forks'][number] | undefined =>
-  forks.find(({ parent }) => parent.offset === after && lastSharedOffset(end, parent, forks) === after);
+  { afterOffset: after }: StreamDivergence,
+): StreamHistory['divergencePoints'][number] | undefined =>
+  divergencePoints.find(
+    ({ parentStreamPosition: parent }) =>
+      parent.offset === after && lastSharedOffset(end, parent, divergencePoints) === after,
+  );
 
 /** Where the master that refused to continue from a position had left that stream; without such a refusal, today's master. */
 function findDivergence(history: StreamHistory, position: StreamPosition): StreamDivergence | undefined {
-  const { logs, forks } = history;
-  const divergences = [...logs].flatMap(([refusingNode, { refusals }]) =>
+  const { logs, divergencePoints } = history;
+  const divergences = [...logs].flatMap(([refusingNode, { psyncRefusals: refusals }]) =>
     refusals.flatMap((refusal): Partial<StreamDivergence>[] => {
       if (refusal.kind === 'otherId') {
         if (refusal.requestedId !== position.replicationId) return [];
         // A replica refuses its own replicas too, so the successor is the node that began the stream.
         const successor =
-          forks.find(({ replicationId }) => replicationId === refusal.masterId)?.node ?? refusingNode;
-        const after = lastSharedOffset(position, endOfStream(refusal.masterId), forks);
-        return [after === undefined ? {} : { heir: successor, after }];
+          divergencePoints.find(({ replicationId }) => replicationId === refusal.masterId)?.node ??
+          refusingNode;
+        const after = lastSharedOffset(position, endOfStream(refusal.masterId), divergencePoints);
+        return [after === undefined ? {} : { successor, afterOffset: after }];
       }
       const { requestedOffset, lastOffset } = refusal;
-      const isForkOfRefusingNode = ({ node, parent }: StreamFork): boolean =>
+      const isDivergenceOfRefusingNode = ({ node, parentStreamPosition: parent }: DivergencePoint): boolean =>
         node === refusingNode &&
         parent.replicationId === position.replicationId &&
         parent.offset === lastOffset;
-      return requestedOffset === position.offset && forks.some(isForkOfRefusingNode)
-        ? [{ heir: refusingNode, after: lastOffset }]
+      return requestedOffset === position.offset && divergencePoints.some(isDivergenceOfRefusingNode)
+        ? [{ successor: refusingNode, afterOffset: lastOffset }]
         : [];
     }),
   );
   // A refusal by a master of unknown descent proves nothing: it may have restarted with all of the data.
   return divergences.length > 0
-    ? divergences.find((one): one is StreamDivergence => one.heir !== undefined)
+    ? divergences.find((one): one is StreamDivergence => one.successor !== undefined)
     : divergenceFromClosestMaster(history, position);
 }
 
 /** The responding master that has the largest part of the stream that leads up to a position. */
 function divergenceFromClosestMaster(
-  { topology, forks }: StreamHistory,
+  { topology, divergencePoints }: StreamHistory,
   position: StreamPosition,
 ): StreamDivergence | undefined {
   return mastersOf(topology)
@@ -153,9 +182,9 @@ function divergenceFromClosestMaster(
       const after = lastSharedOffset(
         position,
         endOfStream(streamPositionOf(master)?.replicationId ?? ''),
-        forks,
+        divergencePoints,
       );
-      return after === undefined ? [] : [{ heir: master.id, after }];
+      return after === undefined ? [] : [{ successor: master.id, afterOffset: after }];
     })
-    .sort((a, b) => b.after - a.after)[0];
+    .sort((a, b) => b.afterOffset - a.afterOffset)[0];
 }

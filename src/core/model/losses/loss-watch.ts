@@ -1,9 +1,9 @@
 import type { Backup } from '../backup';
 import type { StreamPosition } from '../copies/copy';
-import { forkPositionOf } from '../copies/running-copy';
+import { divergencePositionOf } from '../copies/running-copy';
 import { isRunningOrPaused } from '../node-presence';
 import { areSeparatedByPartition } from '../observed/partition';
-import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
+import type { DataPollResult, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
 import { dataNodes, masterChosenBySentinels } from '../topology';
 import type { WriteCount } from '../write-count';
 import type { DataLoss } from './data-loss';
@@ -19,7 +19,7 @@ interface TrackedStream {
   /** The writes that the server had received as a replica, before it was promoted. */
   readonly replicaHistory: WriteHistory | undefined;
   readonly firstReplyAt: number;
-  reply: DataAnswer;
+  lastReply: DataPollResult;
   counters: WriteCounters;
   hadReplicas: boolean;
   /** Whether a partition separated it from other nodes at its last reply. */
@@ -31,7 +31,7 @@ interface TrackedStream {
   /** The writes that its backlog shows for the time before polling began. */
   backlogCount?: BacklogWriteCount;
   /** The node that was last seen to continue this stream as master. */
-  heir?: Successor | undefined;
+  successor?: Successor | undefined;
   /** Set once the process is gone. With `clean`, it had waited for its replicas. */
   exit?: 'clean' | 'unknown' | undefined;
   /** Set once it has copied another master: when, which stream, and how many writes it may have run unseen before. */
@@ -45,7 +45,7 @@ interface TrackedStream {
 
 /** How many writes a master has run between an offset and a later position. */
 export interface BacklogWriteCount {
-  readonly after: number;
+  readonly afterOffset: number;
   readonly end: StreamPosition;
   readonly count: number;
 }
@@ -76,17 +76,18 @@ const MAX_KEY_COUNT_AGE_MS = 65_000;
 /** If the last write was seen longer than this before a master's last reply, its clients had stopped writing. */
 const MAX_LAST_WRITE_AGE_MS = 1500;
 
-const isWriting = ({ lastWriteWindow, reply }: TrackedStream): boolean =>
+const isWriting = ({ lastWriteWindow, lastReply: reply }: TrackedStream): boolean =>
   lastWriteWindow !== undefined && reply.at - lastWriteWindow[1] <= MAX_LAST_WRITE_AGE_MS;
 
 /** A promotion can be seen before the exit that led to it, so only a later reply proves that there were two masters. */
-const hasRepliedSincePromotion = ({ heir, reply }: TrackedStream): boolean =>
-  heir !== undefined && reply.at >= heir.stream.firstReplyAt;
+const hasRepliedSincePromotion = ({ successor: streamSuccessor, lastReply: reply }: TrackedStream): boolean =>
+  streamSuccessor !== undefined && reply.at >= streamSuccessor.stream.firstReplyAt;
 
-const isMaster = ({ reply, exit }: TrackedStream): boolean => reply.replication.role === 'master' && !exit;
+const isMaster = ({ lastReply: reply, exit }: TrackedStream): boolean =>
+  reply.replication.role === 'master' && !exit;
 
-const forkPointOf = ({ reply }: TrackedStream): StreamPosition | undefined =>
-  forkPositionOf(reply.replication)[0];
+const streamDivergencePosition = ({ lastReply: reply }: TrackedStream): StreamPosition | undefined =>
+  divergencePositionOf(reply.replication)[0];
 
 const toWriteCount = ({ least, most }: WriteCount): WriteCount =>
   Number.isFinite(most) ? { least, most } : { least };
@@ -95,7 +96,7 @@ function writesMissingFrom(
   { stream, offset }: Successor,
   { history, backlogCount }: TrackedStream,
 ): { least: number; most: number } {
-  if (backlogCount?.after !== offset) return history.writesAfter(offset, stream.replicaHistory);
+  if (backlogCount?.afterOffset !== offset) return history.writesAfter(offset, stream.replicaHistory);
   const { least, most } = history.writesAfter(backlogCount.end.offset);
   return { least: backlogCount.count + least, most: backlogCount.count + most };
 }
@@ -108,8 +109,9 @@ const backupOfNode = (backups: readonly Backup[], node: string, since: number): 
   )?.name;
 
 function exitOf(node: NodeSnapshot): TrackedStream['exit'] {
-  const { container, answer } = node;
-  if (!container) return answer.kind === 'unreachable' && answer.reason === 'refused' ? 'unknown' : undefined;
+  const { container, pollResult } = node;
+  if (!container)
+    return pollResult.kind === 'unreachable' && pollResult.reason === 'refused' ? 'unknown' : undefined;
   if (isRunningOrPaused(node)) return undefined;
   return /^\w+ \(0\)/.test(container.status) ? 'clean' : 'unknown';
 }
@@ -162,7 +164,7 @@ export class LossTracker {
     for (const node of snapshot.nodes) {
       this.#trackNode(node, now);
       const stream = this.#streams.get(node.id);
-      if (stream && !stream.exit && node.answer.kind === 'data')
+      if (stream && !stream.exit && node.pollResult.kind === 'data')
         stream.isCutOff = dataNodes(snapshot).some(
           (other) => other.shard === node.shard && areSeparatedByPartition(snapshot, node, other),
         );
@@ -180,8 +182,9 @@ export class LossTracker {
     return [...this.#crashLossesByNode.values()].flatMap((crash) => {
       const backup = backupOfNode(backups, crash.node, crash.at);
       const currentStream = this.#streams.get(crash.node);
-      const replication = currentStream?.id === crash.stream ? undefined : currentStream?.reply.replication;
-      if (backup || (replication?.role === 'replica' && replication.link === 'up'))
+      const replication =
+        currentStream?.id === crash.stream ? undefined : currentStream?.lastReply.replication;
+      if (backup || (replication?.role === 'replica' && replication.linkStatus === 'up'))
         this.#crashLossesByNode.delete(crash.node);
       return backup ? [{ ...crash, backup }] : [];
     });
@@ -194,18 +197,19 @@ export class LossTracker {
   }
 
   #trackNode(node: NodeSnapshot, now: number): void {
-    const { answer } = node;
+    const { pollResult } = node;
     const tracked = this.#streams.get(node.id);
-    if (answer.kind !== 'data') {
+    if (pollResult.kind !== 'data') {
       if (tracked) this.#markExited(tracked, exitOf(node));
       return;
     }
-    const { server, replication } = answer;
-    const counters = server.writes;
+    const { server, replication } = pollResult;
+    const counters = server.writeCounters;
     if (!counters || counters === tracked?.counters) return;
-    const isSameProcess = tracked?.reply.server.runId === server.runId;
+    const isSameProcess = tracked?.lastReply.server.runId === server.runId;
     // Of a process that we did not see start, all that is known is whether it has ever written.
-    const writesSinceStart = tracked || counters.commands === 0 ? counters.commands : undefined;
+    const writesSinceStart =
+      tracked || counters.writeCommandCount === 0 ? counters.writeCommandCount : undefined;
     const writes = isSameProcess
       ? writesBetween(tracked.counters, counters)
       : (writesSinceStart ?? Number.POSITIVE_INFINITY);
@@ -214,19 +218,19 @@ export class LossTracker {
     if (isSameProcess && tracked.id === replication.replicationId) {
       if (tracked.exit) this.#endedStreams.delete(tracked);
       tracked.history.add(counters.offset, writes, () => this.#followerOffsetsIn(tracked));
-      if (writes > 0) tracked.lastWriteWindow = [tracked.reply.at, answer.at];
-      Object.assign(tracked, { reply: answer, counters, unwatchedMs: 0, exit: undefined });
+      if (writes > 0) tracked.lastWriteWindow = [tracked.lastReply.at, pollResult.at];
+      Object.assign(tracked, { lastReply: pollResult, counters, unwatchedMs: 0, exit: undefined });
       tracked.hadReplicas ||= hasReplicas;
       return;
     }
-    const continuesStream = isSameProcess && replication.former?.id === tracked.id;
+    const continuesStream = isSameProcess && replication.formerHistory?.id === tracked.id;
     if (tracked && !isSameProcess) this.#markExited(tracked, 'unknown');
     else if (tracked?.wasMaster && !continuesStream && replication.role === 'replica') {
       const unobservedWrites = isMaster(tracked) ? writes : 0;
       tracked.resync = {
         at: now,
         id: replication.replicationId,
-        isFull: !replication.former,
+        isFull: !replication.formerHistory,
         unobservedWrites,
       };
       this.#endedStreams.add(tracked);
@@ -237,8 +241,8 @@ export class LossTracker {
       wasMaster: replication.role === 'master',
       history: new WriteHistory(counters.offset, writes),
       replicaHistory: continuesStream ? tracked.history : undefined,
-      firstReplyAt: answer.at,
-      reply: answer,
+      firstReplyAt: pollResult.at,
+      lastReply: pollResult,
       counters,
       hadReplicas: hasReplicas,
       unwatchedMs: 0,
@@ -252,14 +256,14 @@ export class LossTracker {
   }
 
   /** A node that has left the topology has not crashed, unless its container is missing. */
-  #dropStreamsOfAbsentNodes({ nodes, missing }: TopologySnapshot): void {
+  #dropStreamsOfAbsentNodes({ nodes, missingParts: missing }: TopologySnapshot): void {
     for (const [id, stream] of this.#streams) {
       if (missing?.nodes.some((node) => node.id === id)) this.#markExited(stream, 'unknown');
       else if (!nodes.some((node) => node.id === id)) this.#streams.delete(id);
     }
   }
 
-  #followerOffsetsIn({ id, heir: successor }: TrackedStream): number[] {
+  #followerOffsetsIn({ id, successor }: TrackedStream): number[] {
     const followers = [...this.#streams.values()].filter((other) => other.id === id);
     return [...followers.map(({ history }) => history.offset), ...(successor ? [successor.offset] : [])];
   }
@@ -268,9 +272,12 @@ export class LossTracker {
   #findSuccessors(): Map<string, Successor> {
     const successors = new Map<string, Successor>();
     for (const stream of this.#streams.values()) {
-      const forkPoint = isMaster(stream) && forkPointOf(stream);
-      if (forkPoint && forkPoint.offset > (successors.get(forkPoint.replicationId)?.offset ?? -1))
-        successors.set(forkPoint.replicationId, { stream, offset: forkPoint.offset });
+      const divergencePosition = isMaster(stream) && streamDivergencePosition(stream);
+      if (
+        divergencePosition &&
+        divergencePosition.offset > (successors.get(divergencePosition.replicationId)?.offset ?? -1)
+      )
+        successors.set(divergencePosition.replicationId, { stream, offset: divergencePosition.offset });
     }
     return successors;
   }
@@ -283,11 +290,12 @@ export class LossTracker {
       // The successor forgets where it came from at the next failover, and stops being the successor once it follows
       // its master again.
       const isSuccessorReplicaAgain =
-        stream.heir && this.#streams.get(stream.heir.stream.node)?.id === stream.id;
-      stream.heir = successors.get(stream.id) ?? (isSuccessorReplicaAgain ? undefined : stream.heir);
+        stream.successor && this.#streams.get(stream.successor.stream.node)?.id === stream.id;
+      stream.successor =
+        successors.get(stream.id) ?? (isSuccessorReplicaAgain ? undefined : stream.successor);
       const isReplaced = this.#replacedMasterIds.has(stream.node) && snapshot.shape !== 'cluster';
-      const writes = stream.heir
-        ? writesMissingFrom(stream.heir, stream)
+      const writes = stream.successor
+        ? writesMissingFrom(stream.successor, stream)
         : isReplaced && stream.history.totalWrites;
       if (writes && writes.most > 0 && masterChosenBySentinels(snapshot)?.id !== stream.node)
         counts.set(stream.node, toWriteCount(writes));
@@ -316,17 +324,17 @@ export class LossTracker {
     { shape, runningOperations }: TopologySnapshot,
     { now, backups }: LossTrackingContext,
   ): DataLoss | 'open' | undefined {
-    const { node, history, reply, lastWriteWindow } = stream;
+    const { node, history, lastReply: reply, lastWriteWindow } = stream;
     const source = this.#streams.values().find(({ id, wasMaster }) => wasMaster && id === resync.id);
     if (!source && now - resync.at <= POLL_GAP_TOLERANCE_MS) return 'open';
-    const forkPoint = source && forkPointOf(source);
+    const divergencePosition = source && streamDivergencePosition(source);
     const successor =
-      source && forkPoint?.replicationId === stream.id
-        ? { stream: source, offset: forkPoint.offset }
-        : stream.heir;
+      source && divergencePosition?.replicationId === stream.id
+        ? { stream: source, offset: divergencePosition.offset }
+        : stream.successor;
     // In a cluster, a master without replicas becomes one itself when it has handed over its slots.
     const hadUnreplicatedKeys =
-      !stream.hadReplicas && resync.isFull && shape !== 'cluster' && reply.server.keys > 0;
+      !stream.hadReplicas && resync.isFull && shape !== 'cluster' && reply.server.keyCount > 0;
     const newMasterStream = source ?? successor?.stream;
     const observedWrites = successor
       ? writesMissingFrom(successor, stream)
@@ -383,22 +391,22 @@ export class LossTracker {
     }
     const restarted = this.#streams.get(node);
     if (!restarted || restarted === stream) return 'open';
-    const { replication } = restarted.reply;
-    if (replication.role === 'replica') return replication.link === 'up' ? undefined : 'open';
+    const { replication } = restarted.lastReply;
+    if (replication.role === 'replica') return replication.linkStatus === 'up' ? undefined : 'open';
     if (successor && successor.offset >= history.offset) return undefined;
-    const { keys } = stream.reply.server;
-    if (restarted.counters.hasLoadedNothing) {
+    const { keyCount: keys } = stream.lastReply.server;
+    if (restarted.counters.startedWithoutKeys) {
       const isEverywhere = dataNodes(snapshot).every(({ id }) => this.#streams.get(id)?.id === restarted.id);
       const isLost = keys > 0 && stream.unwatchedMs <= MAX_KEY_COUNT_AGE_MS;
       return isLost ? { kind: 'restartedEmpty', ...loss, keys, isEverywhere } : undefined;
     }
     // A snapshot tells where in which stream it was taken. An append-only file goes on from there.
-    const loadedStreamId = forkPointOf(restarted)?.replicationId;
+    const loadedStreamId = streamDivergencePosition(restarted)?.replicationId;
     const loadedOlderSnapshot =
-      loadedStreamId !== undefined && loadedStreamId === forkPointOf(stream)?.replicationId;
-    if (restarted.reply.server.appendOnlyFile || !(successor || loadedOlderSnapshot)) return undefined;
+      loadedStreamId !== undefined && loadedStreamId === streamDivergencePosition(stream)?.replicationId;
+    if (restarted.lastReply.server.isAofEnabled || !(successor || loadedOlderSnapshot)) return undefined;
     const { least } = successor ? history.writesAfter(successor.offset) : history.totalWrites;
-    if (least === 0 && stream.counters.changes === 0) return undefined;
+    if (least === 0 && stream.counters.changesSinceSave === 0) return undefined;
     return { kind: 'restartedStale', ...loss, writes: { least: Math.max(least, 1) } };
   }
 }

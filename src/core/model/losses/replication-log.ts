@@ -3,9 +3,9 @@
 import type { StreamPosition } from '../copies/copy';
 import type { ServerLogEntry } from '../observed/evidence/log';
 import type { TopologySnapshot } from '../snapshot';
-import { promotionPointsInInfo, type StreamFork } from './stream-forks';
+import { type DivergencePoint, promotionPointsInInfo } from './divergence-points';
 
-export interface LoggedPromotion extends Omit<StreamFork, 'node'> {
+export interface LoggedPromotion extends Omit<DivergencePoint, 'node'> {
   readonly at: number;
   /**
    * When the server noticed that the link to its master was gone, which may be long after it last heard from the
@@ -25,7 +25,7 @@ export interface FailedResync {
   /** Whether the server had been the master of that stream until then. */
   readonly wasMaster: boolean;
   /** The last time that it synchronized with the master at the same address; undefined if that is a new one. */
-  readonly linkedAt?: number | undefined;
+  readonly lastSyncedAt?: number | undefined;
   /** Whether the last snapshot that it had loaded had keys. */
   readonly hadLoadedKeys?: boolean;
   /** Its promotion, if it has been no replica since. A restart does not end that. */
@@ -37,7 +37,7 @@ export interface FailedResync {
 /** The start of a server that has been a master ever since. */
 export interface LoggedMasterStart {
   readonly at: number;
-  readonly loaded: 'nothing' | 'snapshot' | 'appendOnlyFile';
+  readonly loadedFrom: 'nothing' | 'snapshot' | 'appendOnlyFile';
 }
 
 /** The reason that a master gave for refusing a partial resynchronization. */
@@ -49,7 +49,7 @@ export type PsyncRefusal = { readonly start: LoggedMasterStart | undefined } & (
 export interface ReplicationLog {
   readonly promotions: readonly LoggedPromotion[];
   readonly failedResyncs: readonly FailedResync[];
-  readonly refusals: readonly PsyncRefusal[];
+  readonly psyncRefusals: readonly PsyncRefusal[];
   /** When it noticed that the link to a replica was gone. */
   readonly replicaLostTimes: readonly number[];
   /** When it synchronized as a replica. */
@@ -112,7 +112,7 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
       const parent = { replicationId: parentId, offset: Number(until) - 1 };
       promotion = {
         replicationId: newId,
-        parent,
+        parentStreamPosition: parent,
         at,
         linkLostAt: linkLostAt ?? at,
         master,
@@ -123,7 +123,7 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
     const [requestedId, from] = matchGroups(LINE_PATTERNS.requested) ?? [];
     if (requestedId) {
       const position = { replicationId: requestedId, offset: Number(from) - 1 };
-      request = { at, position, wasMaster, linkedAt, hadLoadedKeys, promotion, masterSince };
+      request = { at, position, wasMaster, lastSyncedAt: linkedAt, hadLoadedKeys, promotion, masterSince };
     }
     if (request && LINE_PATTERNS.fullResync.test(message)) failedResyncs.push(request);
     const [askedOffset, lastOffset] = matchGroups(LINE_PATTERNS.tooFar) ?? [];
@@ -143,7 +143,7 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
       start = undefined;
     }
     if (LINE_PATTERNS.started.test(message)) {
-      start = { at, loaded: 'nothing' };
+      start = { at, loadedFrom: 'nothing' };
       isReady = false;
     }
     isReady ||= LINE_PATTERNS.ready.test(message);
@@ -151,9 +151,9 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
     if (isReady && LINE_PATTERNS.demoted.test(message)) masterSince = start?.at;
     const [keys] = matchGroups(LINE_PATTERNS.keysLoaded) ?? [];
     if (keys) hadLoadedKeys = keys !== '0';
-    if (start && keys && hadLoadedKeys) start = { ...start, loaded: 'snapshot' };
+    if (start && keys && hadLoadedKeys) start = { ...start, loadedFrom: 'snapshot' };
     if (start && LINE_PATTERNS.appendOnlyFileLoaded.test(message))
-      start = { ...start, loaded: 'appendOnlyFile' };
+      start = { ...start, loadedFrom: 'appendOnlyFile' };
     if (LINE_PATTERNS.linked.test(message)) {
       linkTimes.push(at);
       linkedAt = at;
@@ -173,12 +173,19 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
     }
   }
   const beginsAt = entries[0]?.at ?? Number.POSITIVE_INFINITY;
-  return { promotions, failedResyncs, refusals, replicaLostTimes, syncTimes: linkTimes, beginsAt };
+  return {
+    promotions,
+    failedResyncs,
+    psyncRefusals: refusals,
+    replicaLostTimes,
+    syncTimes: linkTimes,
+    beginsAt,
+  };
 }
 
 /** The replication id of the master that refused to continue from a position in a stream that it did not know. */
 export const findRefusingStreamId = (logs: ReplicationLogs, position: StreamPosition): string | undefined =>
-  [...logs.values()].flatMap(({ refusals }) => refusingStreamIds(refusals, position))[0];
+  [...logs.values()].flatMap(({ psyncRefusals: refusals }) => refusingStreamIds(refusals, position))[0];
 
 /** The replication ids that a server had when it refused a position, because it did not know that stream. */
 export const refusingStreamIds = (
@@ -190,17 +197,19 @@ export const refusingStreamIds = (
   );
 
 /** The forks in the logs, and those in INFO of which the logs say nothing. */
-export function streamForksInLogsAndInfo(
+export function divergencePointsInLogsAndInfo(
   topology: TopologySnapshot,
   logs: ReplicationLogs,
-): (StreamFork & Partial<LoggedPromotion>)[] {
-  const loggedForks = [...logs].flatMap(([node, { promotions }]) =>
+): (DivergencePoint & Partial<LoggedPromotion>)[] {
+  const loggedDivergencePoints = [...logs].flatMap(([node, { promotions }]) =>
     promotions.map((one) => ({ ...one, node })),
   );
-  const isLogged = (fork: StreamFork): boolean =>
-    loggedForks.some(({ replicationId }) => replicationId === fork.replicationId);
+  const isLogged = (divergencePoint: DivergencePoint): boolean =>
+    loggedDivergencePoints.some(({ replicationId }) => replicationId === divergencePoint.replicationId);
   return [
-    ...loggedForks.filter(({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster'),
-    ...promotionPointsInInfo(topology).filter((fork) => !isLogged(fork)),
+    ...loggedDivergencePoints.filter(
+      ({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster',
+    ),
+    ...promotionPointsInInfo(topology).filter((divergencePoint) => !isLogged(divergencePoint)),
   ];
 }

@@ -14,8 +14,8 @@ export function lossesAfterRestart(
   explainedStreams: readonly string[],
   now: number,
 ): DataLoss[] {
-  const { since = now, masters = [] } = topology.unhealed ?? {};
-  return masters.flatMap(({ id, stream }): DataLoss[] => {
+  const { since = now, replaceableMasters: masters = [] } = topology.unhealedPartition ?? {};
+  return masters.flatMap(({ id, replicationId: stream }): DataLoss[] => {
     const node = topology.nodes.find((one) => one.id === id);
     const successor = node && masterOf(node, topology);
     const hasCopied = logs
@@ -37,25 +37,25 @@ export interface RestartRollback {
   /** How far that replica had come in the lost stream. */
   readonly offset: number;
   /** When that replica had last synchronized before. */
-  readonly linkedAt: number;
+  readonly lastSyncedAt: number;
   readonly hadLoadedKeys: boolean;
   /** How much more of the stream it had than the snapshot, if that is known. */
-  readonly bytes: number | undefined;
+  readonly lostBytes: number | undefined;
 }
 
 /** One for each replica. A master that loads an append-only file refuses its replicas too, but has all of its data. */
 export function rollbacksIn(logs: ReplicationLogs): RestartRollback[] {
-  const refusals = [...logs].flatMap(([node, log]) => log.refusals.map((one) => ({ ...one, node })));
+  const refusals = [...logs].flatMap(([node, log]) => log.psyncRefusals.map((one) => ({ ...one, node })));
   return [...logs].flatMap(([replica, { failedResyncs }]) =>
     failedResyncs.flatMap(
-      ({ at, position, wasMaster, linkedAt, hadLoadedKeys = false }): RestartRollback[] => {
+      ({ at, position, wasMaster, lastSyncedAt: linkedAt, hadLoadedKeys = false }): RestartRollback[] => {
         if (wasMaster || linkedAt === undefined) return [];
         const refusal = refusals.find(
           ({ start, ...candidate }) =>
             start &&
             start.at > linkedAt &&
             start.at <= at &&
-            start.loaded !== 'appendOnlyFile' &&
+            start.loadedFrom !== 'appendOnlyFile' &&
             (candidate.kind === 'tooFar'
               ? candidate.requestedOffset === position.offset
               : candidate.requestedId === position.replicationId),
@@ -63,11 +63,13 @@ export function rollbacksIn(logs: ReplicationLogs): RestartRollback[] {
         if (!refusal) return [];
         const lossBase = { node: refusal.node, stream: position.replicationId, at };
         const loss: RestartRollback['loss'] =
-          refusal.start?.loaded === 'nothing'
+          refusal.start?.loadedFrom === 'nothing'
             ? { kind: 'restartedEmpty', ...lossBase, isEverywhere: false }
             : { kind: 'restartedStale', ...lossBase, writes: { least: 0 } };
         const bytes = refusal.kind === 'tooFar' ? refusal.requestedOffset - refusal.lastOffset : undefined;
-        return [{ loss, replica, offset: position.offset, linkedAt, hadLoadedKeys, bytes }];
+        return [
+          { loss, replica, offset: position.offset, lastSyncedAt: linkedAt, hadLoadedKeys, lostBytes: bytes },
+        ];
       },
     ),
   );

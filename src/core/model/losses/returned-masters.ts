@@ -9,9 +9,9 @@ import type { InfoFields } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
 import { findNodeAt } from '../topology';
 import type { WriteCount } from '../write-count';
-import { findRefusingStreamId, type ReplicationLogs, streamForksInLogsAndInfo } from './replication-log';
+import { lastSharedOffset } from './divergence-points';
+import { divergencePointsInLogsAndInfo, findRefusingStreamId, type ReplicationLogs } from './replication-log';
 import type { RestartRollback } from './restarted-masters';
-import { lastSharedOffset } from './stream-forks';
 
 /**
  * A master that ran beside its successor after a restart, and then copied it. Nodes are given by id, and times are the
@@ -19,41 +19,41 @@ import { lastSharedOffset } from './stream-forks';
  */
 export interface ReturnedMaster {
   readonly node: string;
-  readonly heir: string;
+  readonly successor: string;
   /** The replication id that it had in between. */
-  readonly stream: string;
+  readonly interimReplicationId: string;
   /** How much the successor has of the stream from before the restart. */
-  readonly inherited: StreamPosition;
+  readonly positionKeptBySuccessor: StreamPosition;
   readonly startedAt: number;
   readonly demotedAt: number;
   /** Whether it has neither been promoted nor copied a master again since. */
-  readonly hasSameCopy: boolean;
+  readonly hasSameDataSinceDemotion: boolean;
 }
 
 /** A cluster has none: a master rejects writes after its start, until it has heard of its replacement. */
 export function findReturnedMasters(topology: TopologySnapshot, logs: ReplicationLogs): ReturnedMaster[] {
   if (topology.shape === 'cluster') return [];
-  const forks = streamForksInLogsAndInfo(topology, logs);
+  const divergencePoints = divergencePointsInLogsAndInfo(topology, logs);
   return [...logs].flatMap(([node, { failedResyncs, promotions, syncTimes }]) =>
     failedResyncs.flatMap(({ at, position, masterSince, promotion }) => {
       if (masterSince === undefined) return [];
       const lastLinkedAt = syncTimes.findLast((time) => time <= masterSince) ?? Number.NEGATIVE_INFINITY;
-      const replicaPromotion = forks.findLast(
-        (fork) =>
-          fork.master !== undefined &&
-          findNodeAt(topology, ...fork.master)?.id === node &&
-          fork.at !== undefined &&
-          fork.at > lastLinkedAt &&
-          fork.at <= at,
+      const replicaPromotion = divergencePoints.findLast(
+        (divergencePoint) =>
+          divergencePoint.master !== undefined &&
+          findNodeAt(topology, ...divergencePoint.master)?.id === node &&
+          divergencePoint.at !== undefined &&
+          divergencePoint.at > lastLinkedAt &&
+          divergencePoint.at <= at,
       );
       // Sentinels can also replace a promoted node by one that has never followed it.
       const successorStream = promotion && findRefusingStreamId(logs, position);
       const replacement =
-        replicaPromotion ?? forks.find(({ replicationId }) => replicationId === successorStream);
+        replicaPromotion ?? divergencePoints.find(({ replicationId }) => replicationId === successorStream);
       // If a node has continued its new stream, offsets tell what was discarded.
       if (
         !replacement ||
-        lastSharedOffset(position, endOfStream(replacement.replicationId), forks) !== undefined
+        lastSharedOffset(position, endOfStream(replacement.replicationId), divergencePoints) !== undefined
       )
         return [];
       const hasSameCopy = [...failedResyncs, ...promotions].every((event) => event.at <= at);
@@ -61,12 +61,12 @@ export function findReturnedMasters(topology: TopologySnapshot, logs: Replicatio
       return [
         {
           node,
-          heir: replacement.node,
-          stream,
-          inherited: replacement.parent,
+          successor: replacement.node,
+          interimReplicationId: stream,
+          positionKeptBySuccessor: replacement.parentStreamPosition,
           startedAt: masterSince,
           demotedAt: at,
-          hasSameCopy,
+          hasSameDataSinceDemotion: hasSameCopy,
         },
       ];
     }),
@@ -82,8 +82,8 @@ export const isRollbackUndoneBySuccessor = (
   { loss, offset }: RestartRollback,
 ): boolean =>
   returned.node === loss.node &&
-  returned.inherited.replicationId === loss.stream &&
-  returned.inherited.offset >= offset;
+  returned.positionKeptBySuccessor.replicationId === loss.stream &&
+  returned.positionKeptBySuccessor.offset >= offset;
 
 /** Unlike DEL or LPOP, these hardly ever succeed without changing data. */
 const DATA_CHANGING_COMMANDS: ReadonlySet<string> = new Set(
@@ -103,7 +103,7 @@ export function countClientWrites(
   replicatedCallCounts: ReadonlyMap<string, number>,
 ): WriteCount {
   const calls = new Map<string, number>();
-  for (const [fullName, { done }] of parseCommandCounts(info)) {
+  for (const [fullName, { executed: done }] of parseCommandCounts(info)) {
     const [name = ''] = fullName.split('|');
     if (writeCommands.has(fullName)) calls.set(name, (calls.get(name) ?? 0) + done);
   }

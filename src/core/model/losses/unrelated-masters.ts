@@ -5,14 +5,14 @@ import { endOfStream } from '../copies/copy';
 import type { TopologySnapshot } from '../snapshot';
 import { dataNodes, masterOf, observedRole } from '../topology';
 import type { DataLoss } from './data-loss';
+import { type DivergencePoint, lastSharedOffset, streamPositionOf } from './divergence-points';
 import {
+  divergencePointsInLogsAndInfo,
   type FailedResync,
   findRefusingStreamId,
   type ReplicationLogs,
   refusingStreamIds,
-  streamForksInLogsAndInfo,
 } from './replication-log';
-import { lastSharedOffset, type StreamFork, streamPositionOf } from './stream-forks';
 
 /**
  * The losses of masters that have copied a master with no known history. Whether they had writes of their own is
@@ -27,7 +27,7 @@ export function lossesToUnrelatedMasters(
   explainedStreams: readonly string[],
   toLocalTime: (loggedAt: number) => number,
 ): DataLoss[] {
-  const forks = streamForksInLogsAndInfo(topology, logs);
+  const divergencePoints = divergencePointsInLogsAndInfo(topology, logs);
   const uncountedLoss = { kind: 'discarded', writes: { least: 0 } } as const;
   const hasDiscarded = (node: string, stream: string): boolean =>
     logs.get(node)?.failedResyncs.some(({ position }) => position.replicationId === stream) === true;
@@ -38,7 +38,7 @@ export function lossesToUnrelatedMasters(
     const position = successor && streamPositionOf(successor);
     if (id !== topology.id || !ownWrites || !node || !position) return [];
     const { end } = ownWrites;
-    const isUnrelated = lastSharedOffset(end, position, forks) === undefined;
+    const isUnrelated = lastSharedOffset(end, position, divergencePoints) === undefined;
     if (!isUnrelated || !hasDiscarded(node.id, end.replicationId)) return [];
     return [
       { ...uncountedLoss, node: node.id, heir: successor.id, stream: end.replicationId, at, backup: name },
@@ -54,11 +54,11 @@ export function lossesToUnrelatedMasters(
       ].includes(position.replicationId);
       const copiedMaster = isAlreadyExplained
         ? undefined
-        : (findCopiedOutdatedMaster(logs, resync) ?? findCopiedRivalMaster(logs, forks, resync));
+        : (findCopiedOutdatedMaster(logs, resync) ?? findCopiedRivalMaster(logs, divergencePoints, resync));
       if (
         !promotion ||
         !copiedMaster ||
-        lastSharedOffset(position, endOfStream(copiedMaster.stream), forks) !== undefined
+        lastSharedOffset(position, endOfStream(copiedMaster.stream), divergencePoints) !== undefined
       )
         return [];
       return [
@@ -81,7 +81,7 @@ function findCopiedOutdatedMaster(
   { at, position, promotion, wasMaster }: FailedResync,
 ): { readonly node: string; readonly stream: string } | undefined {
   if (!wasMaster || !promotion) return undefined;
-  return [...logs].flatMap(([node, { refusals, syncTimes, beginsAt }]) =>
+  return [...logs].flatMap(([node, { psyncRefusals: refusals, syncTimes, beginsAt }]) =>
     beginsAt > promotion.at || syncTimes.some((time) => time >= promotion.at && time <= at)
       ? []
       : refusingStreamIds(refusals, position).map((stream) => ({ node, stream })),
@@ -94,18 +94,18 @@ function findCopiedOutdatedMaster(
  */
 function findCopiedRivalMaster(
   logs: ReplicationLogs,
-  forks: readonly StreamFork[],
+  divergencePoints: readonly DivergencePoint[],
   { position, promotion, wasMaster }: FailedResync,
 ): { readonly node: string; readonly stream: string } | undefined {
   const stream = findRefusingStreamId(logs, position);
-  const rival = forks.find(({ replicationId }) => replicationId === stream);
+  const rival = divergencePoints.find(({ replicationId }) => replicationId === stream);
   if (!wasMaster || !promotion || !rival) return undefined;
   const sharedOffset = lastSharedOffset(
     endOfStream(promotion.replicationId),
     endOfStream(rival.replicationId),
-    forks,
+    divergencePoints,
   );
-  return sharedOffset !== undefined && sharedOffset <= promotion.parent.offset
+  return sharedOffset !== undefined && sharedOffset <= promotion.parentStreamPosition.offset
     ? { node: rival.node, stream: rival.replicationId }
     : undefined;
 }

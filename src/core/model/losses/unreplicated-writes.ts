@@ -44,11 +44,11 @@ const NON_WRITE_COMMANDS: ReadonlySet<string> = new Set(
 export const isReplicatedWrite = ({ name }: CommandArgs): boolean => !NON_WRITE_COMMANDS.has(name);
 
 /** A server replicates the expiry of a key in exactly this form, which a client can send too. */
-export const looksLikeKeyExpiry = ({ length, argAt }: CommandArgs): boolean =>
+export const looksLikeKeyExpiry = ({ argCount: length, argAt }: CommandArgs): boolean =>
   length === 2 && (argAt(0) === 'DEL' || argAt(0) === 'UNLINK');
 
 /** When the key of a replicated command expires, in ms since 1970; undefined if the command sets no such time. */
-export function expiryTimeIn({ name, length, argAt }: CommandArgs): number | undefined {
+export function expiryTimeIn({ name, argCount: length, argAt }: CommandArgs): number | undefined {
   if (name === 'PEXPIREAT' || name === 'RESTORE') return Number(argAt(2)) || undefined;
   if (name !== 'SET') return undefined;
   // Redis 6.2 replicates the time that is left, which counts as passed.

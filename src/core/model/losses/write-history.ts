@@ -25,12 +25,15 @@ const maxWritesIn = (bytes: number): number => Math.floor(bytes / MIN_WRITE_BYTE
  * changes several keys, so the lower count is taken. A save resets the changes, and CONFIG RESETSTAT the commands.
  */
 export function writesBetween(before: WriteCounters, after: WriteCounters): number {
-  const commands = (after.commands ?? Number.NaN) - (before.commands ?? Number.NaN);
-  const changes = after.lastSave === before.lastSave ? after.changes - before.changes : Number.NaN;
+  const commands = (after.writeCommandCount ?? Number.NaN) - (before.writeCommandCount ?? Number.NaN);
+  const changes =
+    after.lastSaveMarker === before.lastSaveMarker
+      ? after.changesSinceSave - before.changesSinceSave
+      : Number.NaN;
   const validCounts = [commands, changes].filter((growth) => growth >= 0);
   return validCounts.length > 0
     ? Math.min(...validCounts)
-    : Math.min(after.commands ?? after.changes, after.changes);
+    : Math.min(after.writeCommandCount ?? after.changesSinceSave, after.changesSinceSave);
 }
 
 /** Tells where in one replication stream a server's writes lie. Offsets alone do not: pings and messages advance them too. */
@@ -56,20 +59,23 @@ export class WriteHistory {
     return { least: this.#last.writes, most: this.#last.writes + this.#earlierWrites };
   }
 
-  /** @param getForkOffsets returns the offsets at which another node may continue the stream */
-  add(offset: number, writes: number, getForkOffsets: () => readonly number[]): void {
+  /** @param getDivergenceOffsets returns the offsets at which another node may continue the stream */
+  add(offset: number, writes: number, getDivergenceOffsets: () => readonly number[]): void {
     const samples = this.#samples;
     this.#last = { offset, writes: this.#last.writes + writes };
     // For a time without writes, the first and the last sample are enough.
     if (samples.at(-2)?.writes === this.#last.writes) samples.pop();
     samples.push(this.#last);
     if (samples.length < 2 * RECENT_SAMPLE_COUNT) return;
-    const forkSampleIndexes = new Set(
-      getForkOffsets().map((at) => samples.findLastIndex((one) => one.offset <= at)),
+    const divergenceSampleIndexes = new Set(
+      getDivergenceOffsets().map((at) => samples.findLastIndex((one) => one.offset <= at)),
     );
     this.#samples = samples.filter(
       (_, i) =>
-        i === 0 || i >= RECENT_SAMPLE_COUNT || forkSampleIndexes.has(i) || forkSampleIndexes.has(i - 1),
+        i === 0 ||
+        i >= RECENT_SAMPLE_COUNT ||
+        divergenceSampleIndexes.has(i) ||
+        divergenceSampleIndexes.has(i - 1),
     );
   }
 

@@ -35,20 +35,20 @@ export type ClientOrigin = (typeof CLIENT_ORIGINS)[number];
 
 /** Whether a client without an address map can use a topology from one place. */
 export interface ClientAccessVerdict {
-  readonly answer: 'yes' | 'no' | 'unknown';
+  readonly canConnect: 'yes' | 'no' | 'unknown';
   /** Whether we have connected from there. If not, it is worked out from addresses, ports and settings. */
-  readonly isTried: boolean;
+  readonly wasConnectionTried: boolean;
   /** Why not, or the limits of a yes. */
   readonly reason?: Text | undefined;
   /** The address at which the client connects first, for a yes without limits. */
-  readonly way?: Text | undefined;
+  readonly seedAddress?: Text | undefined;
   /** Set for a no if nothing suggests that a client is meant to be there. */
-  readonly isIntended?: boolean | undefined;
-  readonly cure?: ClientAccessFix | undefined;
+  readonly isIntentionallyClosed?: boolean | undefined;
+  readonly suggestedFix?: ClientAccessFix | undefined;
 }
 
 /** Client access never affects a topology's health. */
 export interface ClientAccess extends Readonly<Record<ClientOrigin, ClientAccessVerdict>> {
   /** The host name of this machine. */
-  readonly machine: string;
+  readonly localHostName: string;
 }

@@ -3,7 +3,7 @@
 import type { NodeRef } from '../node-ref';
 import type { TopologyShape } from '../spec';
 import type { Text } from '../text';
-import type { ProgramImpact } from './program-impact';
+import type { ClientProgramImpact } from './program-impact';
 
 /** The faults that a drill can cause, in the order in which they are offered. Stored reports have these names. */
 export const FAULTS = [
@@ -159,7 +159,7 @@ export interface DrillOutcome {
   /** The topology's health at the end of the drill, if it was worse than before. */
   readonly trouble: Text | undefined;
   /** The impact on the user's own programs; undefined if they were not observed. */
-  readonly programs?: readonly ProgramImpact[];
+  readonly programs?: readonly ClientProgramImpact[];
   /** Set if a program was started for the drill. */
   readonly run?: DrillProgramRun | undefined;
   readonly script?: DrillScriptRun | undefined;

@@ -9,9 +9,9 @@ export interface NextStartPrediction {
   /** The Compose files that the containers' labels name. */
   readonly files: readonly string[];
   /** False if they could not be read, so that nothing is known. */
-  readonly isRead: boolean;
+  readonly wereFilesRead: boolean;
   /** The nodes whose settings those files decide. */
-  readonly readNodeIds: readonly string[];
+  readonly predictedNodeIds: readonly string[];
   /** Who would be master, whom the sentinels would monitor, and what would be kept. */
   readonly outlook: readonly Text[];
   /** The part of the outlook that asks for options of `up`, which even a short result has to show. */
@@ -21,7 +21,7 @@ export interface NextStartPrediction {
   /** Why the files were not read, or are left alone. */
   readonly obstacle: Text | undefined;
   /** The place in a file at which reading stopped, if that is the obstacle. */
-  readonly obstaclePlace?: FilePosition;
+  readonly obstaclePosition?: FilePosition;
   readonly patch: ComposePatch | undefined;
   /** Each change in words, those of the patch included. */
   readonly edits: readonly Text[];
@@ -29,13 +29,13 @@ export interface NextStartPrediction {
 
 /** A `NextStartPrediction` for display, without the content of any file. */
 export interface NextStartSummary
-  extends Pick<NextStartPrediction, 'isRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
+  extends Pick<NextStartPrediction, 'wereFilesRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
   readonly hasPatch: boolean;
 }
 
 export function summarizeNextStart(start: NextStartPrediction): NextStartSummary {
-  const { isRead, outlook, problems, notChecked, obstacle, patch } = start;
-  return { isRead, outlook, problems, notChecked, obstacle, hasPatch: patch !== undefined };
+  const { wereFilesRead: isRead, outlook, problems, notChecked, obstacle, patch } = start;
+  return { wereFilesRead: isRead, outlook, problems, notChecked, obstacle, hasPatch: patch !== undefined };
 }
 
 export interface NextStartProblem {
@@ -43,44 +43,44 @@ export interface NextStartProblem {
   readonly what: Text;
   readonly losesData: boolean;
   /** The lines that cause it. */
-  readonly places: readonly (FilePosition & Pick<PatchedFile, 'name'>)[];
+  readonly filePositions: readonly (FilePosition & Pick<PatchedFile, 'name'>)[];
   readonly nodeIds: readonly string[];
   /** The present findings that have the same cause. */
   readonly findingIds: readonly string[];
   readonly isPatched: boolean;
   /** Set if no patch would be tried for it, for example because a replica would lose its own keys. */
-  readonly isForUser?: boolean;
+  readonly needsManualFix?: boolean;
   /** What the patch does about it: each edit in words. */
   readonly edits?: readonly Text[] | undefined;
   /** What the user has to do, unless the patch does it. */
-  readonly byHand: readonly Text[];
+  readonly manualSteps: readonly Text[];
 }
 
 export interface ComposePatch {
   /** The project's folder, to which the names in the diff are relative. */
   readonly folder: string;
-  readonly files: readonly PatchedFile[];
+  readonly patchedFiles: readonly PatchedFile[];
   /** A unified diff, without passwords. */
   readonly diff: string;
   /** The next start from the patched files. */
-  readonly result: Pick<NextStartPrediction, 'outlook' | 'problems' | 'notChecked'>;
+  readonly nextStartAfterPatch: Pick<NextStartPrediction, 'outlook' | 'problems' | 'notChecked'>;
   /** What would keep each data node's keys, once the patch is applied. */
   readonly dataRetention: readonly DataRetention[];
   /** The results of checking the patch with Compose and the engine. Every patch that is offered has them. */
   readonly review?: PatchReview | undefined;
   /** The servers whose data is backed up before it is applied. Every patch that is offered has them. */
-  readonly atStake?: readonly ServerToBackUp[];
+  readonly serversToBackUp?: readonly ServerToBackUp[];
   /** Set once it is applied: a sentence for each backup that was made first, or that the user has done without. */
-  readonly backups?: readonly Text[];
+  readonly backupRemarks?: readonly Text[];
 }
 
 export interface PatchReview {
   /** Whether Compose has checked the patched files. A patch that fails that check is not offered. */
   readonly isCheckedByCompose: boolean;
   /** The other files that Compose reads, as they were then. Contains secrets. */
-  readonly otherInputs: readonly Pick<PatchedFile, 'path' | 'before'>[];
+  readonly otherInputFiles: readonly Pick<PatchedFile, 'path' | 'before'>[];
   /** One for each project in which a container has to change. */
-  readonly steps: readonly PatchRolloutStep[];
+  readonly rolloutSteps: readonly PatchRolloutStep[];
 }
 
 /** The gentlest way to make a patch take effect. */

@@ -4,7 +4,7 @@ import type { Text } from '../text';
 /** The observed impact of an event on a user's program. Operations and their results carry it. */
 
 /** The fields that tell programs apart. Connections that have all of them in common belong to one program. */
-export type ProgramIdentity = {
+export type ClientProgramIdentity = {
   readonly name: string;
   readonly library: string;
   readonly user: string;
@@ -19,13 +19,13 @@ export type ProgramIdentity = {
  * Clients treat these kinds differently: a timeout for commands mostly applies to neither blocking commands nor
  * subscriptions.
  */
-export type ProgramWorkKind = 'command' | 'blocking' | 'subscription';
+export type ProgramCommandKind = 'command' | 'blocking' | 'subscription';
 
 /** Work that was still waiting when its time to move was up, or at the end. */
-export interface StalledProgramWork {
+export interface StalledWorkload {
   /** Its command and key pattern, such as `BRPOP jobs`. Undefined if samples did not show it. */
   readonly work?: string | undefined;
-  readonly kind: ProgramWorkKind;
+  readonly kind: ProgramCommandKind;
   /**
    * `oldMaster`: its client stayed with the master that failed. `healthyNode`: `node` works, but held the reply back, as it
    * does with a search that needs all shards. `program`: its client had moved, but the program did not send this work.
@@ -35,14 +35,14 @@ export interface StalledProgramWork {
   /** How long a blocking command asks to wait, in ms; 0 is forever. Only known of forwarded programs. */
   readonly blockMs?: number | undefined;
   /**
-   * The client library of the connection on which it waited, as in {@link ClientLibraryWork}. Only known of forwarded
+   * The client library of the connection on which it waited, as in {@link ClientLibraryUsage}. Only known of forwarded
    * programs.
    */
   readonly library?: string | undefined;
 }
 
 /** What the connections of one client library did for a forwarded program, which may use several. */
-export interface ClientLibraryWork {
+export interface ClientLibraryUsage {
   /** Its name and version; empty if it does not introduce itself. */
   readonly library: string;
   /** Commands and key patterns. */
@@ -68,14 +68,14 @@ export interface ClientBehavior {
 }
 
 /** Regular work that never came again. */
-export interface StoppedProgramWork {
+export interface StoppedWorkload {
   readonly work: string;
   /** Its rate before the fault. */
   readonly perSecond: number;
 }
 
 /** Regular work that is served again, but far less often, only with empty replies or errors, or without its messages. */
-export interface DegradedProgramWork {
+export interface DegradedWorkload {
   readonly work: string;
   readonly change: 'slower' | 'empty' | 'errors' | 'silent';
 }
@@ -93,7 +93,7 @@ export interface StuckLock {
 }
 
 /** How a program that did not come back ended. */
-type ProgramEnding =
+type ClientProgramEndState =
   /** It still sends commands, and its node refuses them. */
   | 'refused'
   /** It is connected, but sends nothing. */
@@ -123,7 +123,7 @@ interface LostCommand {
 }
 
 /** The impact of a failure, a failover or a migration on one program. */
-export interface ProgramImpact extends ProgramIdentity {
+export interface ClientProgramImpact extends ClientProgramIdentity {
   readonly connections: number;
   /** Commands per second before; undefined if the servers do not count them for each connection. */
   readonly perSecond: number | undefined;
@@ -137,7 +137,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly fromMs: number;
   /** The node that served it afterwards; if it is gone, the one that it is still connected to. */
   readonly node: string | undefined;
-  readonly ending: ProgramEnding | undefined;
+  readonly ending: ClientProgramEndState | undefined;
   readonly refusals: readonly RefusedCommands[];
   /** Writes that a replaced master acknowledged and then dropped. Undefined if unknown. */
   readonly lostWrites?: number | undefined;
@@ -159,8 +159,8 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly missingConsumers?: number | undefined;
   /** Commands and key patterns of the work that it was not seen to do again as before, the worst first. */
   readonly missingWork?: readonly string[] | undefined;
-  readonly stoppedWork?: readonly StoppedProgramWork[] | undefined;
-  readonly changedWork?: readonly DegradedProgramWork[] | undefined;
+  readonly stoppedWork?: readonly StoppedWorkload[] | undefined;
+  readonly changedWork?: readonly DegradedWorkload[] | undefined;
   /** Work that was too rare to judge and did not come again, or that has finished. */
   readonly unjudgedWork?: readonly string[] | undefined;
   /** Work that was missing while a rate limit turned the drill's own requests away. */
@@ -168,7 +168,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly stuckLocks?: readonly StuckLock[] | undefined;
   /** Set if a drill saw the names of its commands, but not their keys. */
   readonly withoutKeys?: boolean | undefined;
-  readonly waited?: readonly StalledProgramWork[] | undefined;
+  readonly waited?: readonly StalledWorkload[] | undefined;
   readonly behavior?: ClientBehavior | undefined;
   /** Only in stored reports without `waited`, if a subscription hung: whether its commands did too. */
   readonly stuckSubscriptions?: 'only' | 'also' | undefined;
@@ -183,7 +183,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly lostCommands?: readonly LostCommand[] | undefined;
   /** A command and key pattern for each kind of its work, by which a framework can be recognized. */
   readonly work?: readonly string[] | undefined;
-  readonly clients?: readonly ClientLibraryWork[] | undefined;
+  readonly clients?: readonly ClientLibraryUsage[] | undefined;
   /** Writes that the old master answered on connections that the program had left. They do not count as lost. */
   readonly abandonedWrites?: number | undefined;
   /** Set if one of its connections could not be followed. */
@@ -191,13 +191,18 @@ export interface ProgramImpact extends ProgramIdentity {
 }
 
 /** The impact of an event on the user's programs, as stored in its activity entry. */
-export interface ProgramsReport {
+export interface ClientImpactReport {
   /** When it happened, ms since 1970. Identifies the report. */
   readonly at: number;
   /** What happened, such as a failover. */
   readonly cause: Text;
   readonly shape: TopologyShape;
-  readonly programs: readonly ProgramImpact[];
+  readonly programs: readonly ClientProgramImpact[];
 }
 
-export const PROGRAM_OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];
+export const PROGRAM_OUTCOMES: readonly ClientProgramImpact['outcome'][] = [
+  'gone',
+  'back',
+  'unaffected',
+  'idle',
+];

@@ -27,9 +27,9 @@ export interface ClientListEntry {
    */
   readonly kind: 'normal' | 'subscriber' | 'replica' | 'master' | 'module' | 'monitor';
   /** Whether it waits in a command such as BLPOP. */
-  readonly blocked: boolean;
+  readonly isBlocked: boolean;
   /** Whether the server is about to close it. */
-  readonly closing: boolean;
+  readonly isClosing: boolean;
   /** The last command, such as `get` or `client|list`. */
   readonly command: string;
   readonly ageSeconds: number;
@@ -39,7 +39,7 @@ export interface ClientListEntry {
    * Commands executed so far, without refused ones. Undefined on servers that do not count them for each connection:
    * Valkey 8.1 and Redis 8.6 do, Redis 8.0 does not.
    */
-  readonly commands: number | undefined;
+  readonly commandCount: number | undefined;
 }
 
 /** Without the prefix that a cluster client of ioredis gives the connections over which it follows the cluster. */
@@ -62,12 +62,12 @@ export function parseClientList(reply: string): ClientListEntry[] {
       user: fieldValue('user'),
       host: address.slice(0, address.lastIndexOf(':')),
       kind: kindOf(flags, fieldValue('user')),
-      blocked: flags.includes('b'),
-      closing: flags.includes('A'),
+      isBlocked: flags.includes('b'),
+      isClosing: flags.includes('A'),
       command: fieldValue('cmd') === 'NULL' ? 'NULL' : fieldValue('cmd').toLowerCase(),
       ageSeconds: Number(fieldValue('age')),
       idleSeconds: Number(fieldValue('idle')),
-      commands: commands === undefined ? undefined : Number(commands),
+      commandCount: commands === undefined ? undefined : Number(commands),
     };
   });
 }
@@ -103,8 +103,8 @@ function kindOf(flags: string, user: string): ClientListEntry['kind'] {
 
 /** How often a server executed a command, and how often it refused it or the command failed. */
 export interface CommandCount {
-  readonly done: number;
-  readonly refused: number;
+  readonly executed: number;
+  readonly refusedOrFailed: number;
 }
 
 /** Counts by command, as in `CLIENT LIST`, from `INFO commandstats`. */
@@ -115,8 +115,8 @@ export function parseCommandCounts(info: InfoFields): ReadonlyMap<string, Comman
     const failed = countIn(value, 'failed_calls');
     // A rejected command is not called; a failed one is.
     counts.set(field.slice('cmdstat_'.length).toLowerCase(), {
-      done: countIn(value, 'calls') - failed,
-      refused: countIn(value, 'rejected_calls') + failed,
+      executed: countIn(value, 'calls') - failed,
+      refusedOrFailed: countIn(value, 'rejected_calls') + failed,
     });
   }
   return counts;

@@ -53,24 +53,24 @@ export function parseServerFacts(info: InfoFields): ServerFacts {
   return {
     product: valkeyVersion ? 'valkey' : 'redis',
     version: valkeyVersion ?? info.get('redis_version') ?? '?',
-    ...(provider && { provider }),
+    ...(provider && { managedService: provider }),
     runId: info.get('run_id') ?? '',
     uptimeSeconds: optionalNumber(info, 'uptime_in_seconds'),
-    time: Math.floor(numberOrZero(info, 'server_time_usec') / 1000) || undefined,
+    serverTimeMs: Math.floor(numberOrZero(info, 'server_time_usec') / 1000) || undefined,
     processId: optionalNumber(info, 'process_id'),
-    loading: info.get('loading') === '1' || info.get('async_loading') === '1',
+    isLoading: info.get('loading') === '1' || info.get('async_loading') === '1',
     usedMemory: optionalNumber(info, 'used_memory'),
     maxMemory: numberOrZero(info, 'maxmemory'),
     opsPerSecond: numberOrZero(info, 'instantaneous_ops_per_sec'),
-    keys,
-    ...(mayHaveNonKeyData(info) && { mayHaveMoreThanKeys: true }),
+    keyCount: keys,
+    ...(mayHaveNonKeyData(info) && { mayHaveNonKeyData: true }),
     connectedClients: numberOrZero(info, 'connected_clients'),
-    appendOnlyFile: info.get('aof_enabled') === '1',
+    isAofEnabled: info.get('aof_enabled') === '1',
     ...limitsIn(info, keys),
     ...(info.has('sync_full') && {
-      syncs: {
-        full: numberOrZero(info, 'sync_full'),
-        partial: numberOrZero(info, 'sync_partial_ok'),
+      syncCounters: {
+        fullSyncsServed: numberOrZero(info, 'sync_full'),
+        partialSyncsServed: numberOrZero(info, 'sync_partial_ok'),
         receivedBytes: optionalNumber(info, 'total_net_repl_input_bytes'),
       },
     }),
@@ -89,11 +89,11 @@ export function parseWriteCounters(
   // Only the keys of a snapshot are counted as loaded, and only since Redis 7.
   const areLoadedKeysCounted = loadedKeys !== undefined && info.get('aof_enabled') !== '1';
   return {
-    commands,
-    changes,
-    lastSave: `${info.get('rdb_last_save_time')} ${info.get('rdb_saves')} ${info.get('rdb_bgsave_in_progress')}`,
+    writeCommandCount: commands,
+    changesSinceSave: changes,
+    lastSaveMarker: `${info.get('rdb_last_save_time')} ${info.get('rdb_saves')} ${info.get('rdb_bgsave_in_progress')}`,
     offset: numberOrZero(info, 'master_repl_offset'),
-    hasLoadedNothing:
+    startedWithoutKeys:
       keysOnDisk === 0 && (areLoadedKeysCounted || keys + changes + numberOrZero(info, 'expired_keys') === 0),
   };
 }
@@ -101,7 +101,7 @@ export function parseWriteCounters(
 function limitsIn(
   info: InfoFields,
   keys: number,
-): Pick<ServerFacts, 'connections' | 'unevictableMemory' | 'failedSave'> {
+): Pick<ServerFacts, 'connections' | 'unevictableBytes' | 'failedSaveInfoField'> {
   const limit = numberOrZero(info, 'maxclients');
   const used =
     numberOrZero(info, 'connected_clients') +
@@ -114,12 +114,11 @@ function limitsIn(
   const failedSave = statuses.find((field) => info.get(field) === 'err');
   return {
     ...(limit > 0 && { connections: { used, limit } }),
-    ...(failedSave !== undefined && { failedSave }),
+    ...(failedSave !== undefined && { failedSaveInfoField: failedSave }),
     ...(numberOrZero(info, 'maxmemory') > 0 &&
       info.has('used_memory') &&
       !canEvict(info, keys) && {
-        unevictableMemory:
-          numberOrZero(info, 'used_memory') - numberOrZero(info, 'mem_not_counted_for_evict'),
+        unevictableBytes: numberOrZero(info, 'used_memory') - numberOrZero(info, 'mem_not_counted_for_evict'),
       }),
   };
 }
@@ -172,7 +171,7 @@ function parseFormerHistory(info: InfoFields): FormerReplicationHistory | undefi
   const mayBeDropped = hasNoBacklog && !hasNeverReplicated(info);
   return {
     id,
-    until,
+    endOffset: until,
     ...(hasUncountedWrites && { hasUncountedWrites }),
     ...(mayBeDropped && { mayBeDropped }),
   };
@@ -214,10 +213,10 @@ export function parseReplicationFacts(info: InfoFields): MasterFacts | ReplicaFa
     return {
       role: 'master',
       replicationId: info.get('master_replid') ?? '',
-      former: parseFormerHistory(info),
+      formerHistory: parseFormerHistory(info),
       offset: numberOrZero(info, 'master_repl_offset'),
       replicas: parseConnectedReplicas(info),
-      backlogHeld: numberOrZero(info, 'repl_backlog_histlen'),
+      backlogUsedBytes: numberOrZero(info, 'repl_backlog_histlen'),
       backlogSize: numberOrZero(info, 'repl_backlog_size'),
     };
   if (info.get('role') !== 'slave' || !info.has('master_link_status')) return undefined;
@@ -225,14 +224,14 @@ export function parseReplicationFacts(info: InfoFields): MasterFacts | ReplicaFa
   return {
     role: 'replica',
     replicationId: info.get('master_replid') ?? '',
-    former: parseFormerHistory(info),
+    formerHistory: parseFormerHistory(info),
     masterHost: info.get('master_host') ?? '',
     masterPort: numberOrZero(info, 'master_port'),
-    link: isLinkUp ? 'up' : 'down',
+    linkStatus: isLinkUp ? 'up' : 'down',
     linkDownSeconds: isLinkUp ? undefined : optionalNumber(info, 'master_link_down_since_seconds'),
     lastIoSeconds: isLinkUp ? optionalNumber(info, 'master_last_io_seconds_ago') : undefined,
     syncInProgress: info.get('master_sync_in_progress') === '1',
-    sync: parseSyncProgress(info),
+    fullSyncProgress: parseSyncProgress(info),
     offset: numberOrZero(info, 'slave_repl_offset'),
     readOnly: info.get('slave_read_only') !== '0',
     priority: optionalNumber(info, 'slave_priority'),

@@ -8,7 +8,7 @@ export interface MonitorFeedCommand {
   /** In capitals. */
   readonly name: string;
   /** The number of its words, including the name. */
-  readonly length: number;
+  readonly argCount: number;
   /** With one character for each byte. Empty beyond the last. */
   argAt(index: number): string;
 }
@@ -22,7 +22,7 @@ export interface CommandWithoutArguments extends Pick<MonitorFeedCommand, 'at' |
   /** As in `CLIENT LIST`: in lowercase, and with its subcommand if that decides whether it writes. */
   readonly name: string;
   /** The digest of the script that EVALSHA calls. */
-  readonly script?: string;
+  readonly scriptSha?: string;
 }
 
 export function withoutArguments({ at, source, name, argAt }: MonitorFeedCommand): CommandWithoutArguments {
@@ -31,7 +31,7 @@ export function withoutArguments({ at, source, name, argAt }: MonitorFeedCommand
     at,
     source,
     name: /^(?:xgroup|function)$/.test(command) ? `${command}|${argAt(1).toLowerCase()}` : command,
-    ...(isEvalshaCommand(command) && /^[\da-f]{40}$/i.test(argAt(1)) && { script: argAt(1) }),
+    ...(isEvalshaCommand(command) && /^[\da-f]{40}$/i.test(argAt(1)) && { scriptSha: argAt(1) }),
   };
 }
 

@@ -38,7 +38,7 @@ export function parseSentinelView(
     ...(master.has('s-down-time') && { downForMs: Number(master.get('s-down-time')) }),
     ...(master.has('failover-timeout') && { failoverTimeoutMs: Number(master.get('failover-timeout')) }),
     failoverState: failover === undefined || failover === 'none' ? undefined : failover,
-    quorumVerdict,
+    ckquorumReply: quorumVerdict,
     replicas: flatRepliesToMaps(replicas).map(parseReplica),
     otherSentinels: flatRepliesToMaps(sentinels).map(parsePeer),
   };
@@ -54,7 +54,7 @@ const parseEntry = (fields: ReadonlyMap<string, string>): SentinelEntry => ({
 function parseReplica(fields: ReadonlyMap<string, string>): SentinelReplica {
   return {
     ...parseEntry(fields),
-    linkOk: fields.get('master-link-status') === 'ok',
+    isMasterLinkUp: fields.get('master-link-status') === 'ok',
     offset: Number(fields.get('slave-repl-offset') ?? 0),
     ...(fields.has('slave-priority') && {
       priority: Number(fields.get('slave-priority')),
@@ -66,8 +66,8 @@ function parseReplica(fields: ReadonlyMap<string, string>): SentinelReplica {
 function parsePeer(fields: ReadonlyMap<string, string>): SentinelPeer {
   return {
     ...parseEntry(fields),
-    lastHelloMs: Number(fields.get('last-hello-message') ?? 0),
-    lastReplyMs: Number(fields.get('last-ok-ping-reply') ?? 0),
+    msSinceLastHello: Number(fields.get('last-hello-message') ?? 0),
+    msSinceLastReply: Number(fields.get('last-ok-ping-reply') ?? 0),
   };
 }
 
@@ -104,7 +104,7 @@ export function parseSentinelFile(
     entriesFor('sentinel-pass').at(-1)?.name ?? lines.findLast(([name]) => name === 'requirepass')?.[1];
   return {
     path,
-    monitors: entriesFor('monitor').map(({ name }) => name),
+    masterNames: entriesFor('monitor').map(({ name }) => name),
     settings: entries
       .filter(({ setting }) => setting !== 'monitor' && !GLOBAL_SENTINEL_SETTINGS.has(setting))
       // If the master's name was forgotten, the password is in its place.
@@ -113,11 +113,15 @@ export function parseSentinelFile(
     // Without a password, the user name is not sent either.
     logins: [...passwords]
       .filter(([, password]) => password !== '')
-      .map(([name, password]) => ({ name, user: users.get(name), fingerprint: fingerprintOf(password) })),
+      .map(([name, password]) => ({
+        name,
+        user: users.get(name),
+        passwordFingerprint: fingerprintOf(password),
+      })),
     peerLogin: peerPassword
-      ? { user: entriesFor('sentinel-user').at(-1)?.name, fingerprint: fingerprintOf(peerPassword) }
+      ? { user: entriesFor('sentinel-user').at(-1)?.name, passwordFingerprint: fingerprintOf(peerPassword) }
       : undefined,
-    renamed: entriesFor('rename-command').map(({ value }) => value.toLowerCase()),
+    renamedCommands: entriesFor('rename-command').map(({ value }) => value.toLowerCase()),
     wasSaved: entriesFor('current-epoch').length > 0,
   };
 }

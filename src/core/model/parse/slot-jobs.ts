@@ -10,7 +10,7 @@ export interface AtomicMigrationJob {
   /** Cluster node ids. */
   readonly source: string;
   readonly target: string;
-  readonly how: AtomicMigrationState;
+  readonly status: AtomicMigrationState;
   /** Whether its source has let the target take over, and has not heard yet that it did. */
   readonly isHandingOver: boolean;
 }
@@ -37,7 +37,7 @@ export function parseAtomicMigrationJobs(reply: unknown, side: 'EXPORT' | 'IMPOR
       name: job.get('name') ?? '',
       source: job.get('source_node') ?? '',
       target: job.get('target_node') ?? '',
-      how: parseAtomicMigrationState(job.get('state'), job.get('message')),
+      status: parseAtomicMigrationState(job.get('state'), job.get('message')),
       isHandingOver: job.get('state') === 'failover-granted',
     }));
 }

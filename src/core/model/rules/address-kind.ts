@@ -2,7 +2,7 @@
 
 import { hostOf, isDockerHostAlias, isIpAddress, isLocalhost, isPublicAddress } from '../addresses/addresses';
 import { isInSubnet } from '../addresses/subnets';
-import { allPeerReports } from '../answers/peer-reports';
+import { allPeerReports } from '../poll-results/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { memoizeByObject } from '../util/collections';
 
@@ -17,12 +17,12 @@ import { memoizeByObject } from '../util/collections';
 export type AddressKind = 'container' | 'host' | 'loopback' | 'elsewhere' | 'unknown';
 
 const hostsOf = (node: NodeSnapshot): (string | undefined)[] => {
-  const { networks = [], names = [] } = node.evidence?.container ?? {};
+  const { networks = [], hostNames: names = [] } = node.evidence?.container ?? {};
   const addresses = networks.flatMap(({ address, ipv6 }) => [address, ipv6]);
-  return [hostOf(node), node.container?.name, node.container?.service, ...addresses, ...names];
+  return [hostOf(node), node.container?.name, node.container?.composeService, ...addresses, ...names];
 };
 
-const knownHosts = memoizeByObject(({ nodes, hostAddresses = [] }: TopologySnapshot) => {
+const knownHosts = memoizeByObject(({ nodes, engineHostAddresses: hostAddresses = [] }: TopologySnapshot) => {
   const containers = nodes.flatMap(({ container }) => container ?? []);
   const nodesWithContainerOrPod = nodes.filter(({ container, pod }) => container ?? pod);
   return {
@@ -38,7 +38,7 @@ const knownHosts = memoizeByObject(({ nodes, hostAddresses = [] }: TopologySnaps
 /** The hosts of the servers that are not ours to ask, and to which some node is connected. */
 const reachableExternalHosts = memoizeByObject(({ nodes }: TopologySnapshot): ReadonlySet<string> => {
   const externalNodes = nodes.filter(
-    ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'elsewhere',
+    ({ pollResult }) => pollResult.kind === 'notAsked' && pollResult.reason === 'elsewhere',
   );
   const reports = externalNodes.length > 0 ? allPeerReports(nodes) : [];
   return new Set(

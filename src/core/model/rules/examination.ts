@@ -10,7 +10,7 @@ export interface UncheckedInput {
   /** Says what could not be checked, and why. */
   readonly reason: Text;
   /** Node ids. */
-  readonly nodes: readonly string[];
+  readonly nodeIds: readonly string[];
   /** The rules that need the input. */
   readonly rules: readonly RuleId[];
 }
@@ -28,12 +28,12 @@ export interface FailoverCondition {
     | 'logins'
     | 'names'
     | 'writes';
-  readonly what: Text;
+  readonly description: Text;
   readonly outcome: 'confirmed' | 'violated' | 'notChecked';
   /** Undefined if it is confirmed. */
   readonly reason?: Text | undefined;
   /** The ids of the warnings and errors that violate it. There are none if the user chose to do without it. */
-  readonly findings: readonly string[];
+  readonly findingIds: readonly string[];
   /** Set if it is violated in a way that does not rule out a failover, as by one sentinel of three. */
   readonly isSurvivable?: true;
 }
@@ -44,5 +44,5 @@ export interface TopologyExamination {
   readonly findings: readonly Finding[];
   /** What could not be checked. */
   readonly uncheckedInputs?: readonly UncheckedInput[];
-  readonly conditions?: readonly FailoverCondition[];
+  readonly failoverConditions?: readonly FailoverCondition[];
 }

@@ -7,7 +7,8 @@ import { OWNER_CHOICE_SETTINGS, type StartupChoices } from '../observed/evidence
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Finding } from './rule';
 
-export const isAboutDeliberateSetting = ({ isChoice }: Finding): boolean => isChoice === true;
+export const isAboutDeliberateSetting = ({ isDeliberateSetting: isChoice }: Finding): boolean =>
+  isChoice === true;
 
 /**
  * Picks the settings that may be the owner's choice from the lines of a configuration. Undefined if an included file
@@ -35,7 +36,7 @@ export function isConfiguredAtStart(
   value?: string,
 ): boolean {
   if (origin !== 'discovered') return false;
-  if (evidence?.startsWith === undefined) return true;
-  const configuredValue = evidence.startsWith[name];
+  if (evidence?.settingsAtStart === undefined) return true;
+  const configuredValue = evidence.settingsAtStart[name];
   return configuredValue !== undefined && (value === undefined || configuredValue === value.toLowerCase());
 }

@@ -12,25 +12,25 @@ export type FindingSeverity = 'error' | 'warning' | 'info';
 /** A quote from a server or its engine or, in parentheses, an observation of ours. Never translated. */
 export interface EvidenceLine {
   readonly node: string;
-  readonly words: string;
+  readonly content: string;
 }
 
 /** Findings of other rules that follow from a problem. */
 export interface SymptomRules {
   readonly rules: readonly RuleId[];
   /** Node ids. If given, only findings that concern no other nodes are meant. */
-  readonly on?: readonly string[];
+  readonly onlyOnNodeIds?: readonly string[];
 }
 
 /** A problem that one rule finds in one snapshot. */
 export interface RuleMatch {
   /** Distinguishes matches of the same rule, for example by node id. Stays the same for as long as the problem does. */
-  readonly about: string;
+  readonly subjectKey: string;
   /** Only if it is not the first of the rule's severities. */
   readonly severity?: FindingSeverity;
   readonly what: Text;
   /** The message without the names of its nodes, to be shown beside each of them. */
-  readonly brief?: Text;
+  readonly messageWithoutNodes?: Text;
   /** Why it matters. */
   readonly why: Text;
   /** Ids of the nodes concerned. */
@@ -38,16 +38,16 @@ export interface RuleMatch {
   readonly evidence: readonly EvidenceLine[];
   readonly remedy: Remedy;
   /** The commands that the advice tells the user to run, for a POSIX shell. A command may take several lines. */
-  readonly commands?: readonly string[];
-  readonly explains?: readonly SymptomRules[];
+  readonly shellCommands?: readonly string[];
+  readonly symptomRules?: readonly SymptomRules[];
   /** A repair that is made only if it is asked for by name: another finding explains this one, or the user chose it. */
-  readonly withheld?: Repair;
+  readonly repairOnRequest?: Repair;
   /** Set if it is about a setting that works, and that the owner chose (owners-choice.ts). */
-  readonly isChoice?: boolean;
+  readonly isDeliberateSetting?: boolean;
   /** Set if it follows from settings alone, so that neither it nor its symptoms pass with time. */
-  readonly isLasting?: boolean;
+  readonly isPermanent?: boolean;
   /** If it is said once for several nodes: the match of each, whose id can be named in a repair too. */
-  readonly parts?: readonly RuleMatch[];
+  readonly perNodeMatches?: readonly RuleMatch[];
 }
 
 export interface Finding extends RuleMatch {
@@ -90,11 +90,11 @@ export interface FindingRule {
   /** The severities that a match can have, worst first. */
   readonly severities: readonly [FindingSeverity, ...FindingSeverity[]];
   /** The repairs that a match can offer; none if only the user can act. */
-  readonly repairs: readonly RepairKind[];
+  readonly repairKinds: readonly RepairKind[];
   /** How long a problem must persist before it is reported, ms. Problems that resolve by themselves are no findings. */
   readonly reportAfterMs: number;
   /** How long a single diagnosis waits for a match to pass, if healthy topologies have one now and then. */
-  readonly settleMs?: number;
+  readonly waitToClearMs?: number;
   /** Pure: everything it needs is in the snapshot. */
   readonly find: (snapshot: TopologySnapshot) => readonly RuleMatch[];
 }
@@ -102,17 +102,17 @@ export interface FindingRule {
 /** Quotes fields of a reply, or a line of a log or file. `…` marks what is left out. */
 export const quotedEvidenceLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
-  words: maskSecrets(message),
+  content: maskSecrets(message),
 });
 
 /** An evidence line for something that we saw or worked out ourselves. It must not read like a server's reply. */
 export const inferredEvidenceLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
-  words: `(${maskSecrets(message)})`,
+  content: `(${maskSecrets(message)})`,
 });
 
 /** The fields of INFO in which a replica names its master. */
-export const formatMasterLinkFields = ({ masterHost, masterPort, link }: ReplicaFacts): string =>
+export const formatMasterLinkFields = ({ masterHost, masterPort, linkStatus: link }: ReplicaFacts): string =>
   `master_host:${masterHost}, master_port:${masterPort}, master_link_status:${link}`;
 
 export const nodeIdsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => nodes.map((n) => n.id);
@@ -131,18 +131,18 @@ export const reconnectRemedy = (nodes: readonly NodeSnapshot[], network: string)
  * undefined if there are none. Nodes whose machine does not respond are up to the user.
  */
 export function remedyForDownNodes(nodes: readonly NodeSnapshot[]): RepairOrAdvice | undefined {
-  const onRespondingMachines = nodes.filter((n) => !n.container?.machineIsAway);
+  const onRespondingMachines = nodes.filter((n) => !n.container?.isMachineUnreachable);
   const stopped = onRespondingMachines.filter((n) => n.container?.state === 'exited');
   if (stopped.length > 0) return { kind: 'startNodes', nodes: nodeIdsOf(stopped) };
   const paused = onRespondingMachines.filter((n) => n.container?.state === 'paused');
   if (paused.length > 0) return { kind: 'unpauseNodes', nodes: nodeIdsOf(paused) };
-  const network = onRespondingMachines.find((n) => n.container?.cutOffFrom !== undefined)?.container
-    ?.cutOffFrom;
+  const network = onRespondingMachines.find((n) => n.container?.disconnectedFromNetwork !== undefined)
+    ?.container?.disconnectedFromNetwork;
   if (network !== undefined) {
-    const cutOff = onRespondingMachines.filter((n) => n.container?.cutOffFrom === network);
+    const cutOff = onRespondingMachines.filter((n) => n.container?.disconnectedFromNetwork === network);
     return reconnectRemedy(cutOff, network);
   }
-  const unresponsiveMachine = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
+  const unresponsiveMachine = nodes.find((n) => n.container?.isMachineUnreachable)?.container?.machine;
   return unresponsiveMachine === undefined ? undefined : text('Start the machine {0}', unresponsiveMachine);
 }
 
@@ -166,7 +166,12 @@ export const SEVERAL_NODES_SUBJECT_KEY = 'nodes';
 const withPerNodeFindings = <F extends Finding>(findings: readonly F[]): F[] =>
   findings.flatMap((f) => [
     f,
-    ...(f.parts ?? []).map((part) => ({ ...f, withheld: undefined, ...part, id: `${f.rule}/${part.about}` })),
+    ...(f.perNodeMatches ?? []).map((part) => ({
+      ...f,
+      repairOnRequest: undefined,
+      ...part,
+      id: `${f.rule}/${part.subjectKey}`,
+    })),
   ]);
 
 /** A finding that this extension can repair. */
@@ -181,7 +186,7 @@ export const repairableFindings = (findings: readonly Finding[]): RepairableFind
 export function findingToRepair(findings: readonly Finding[], id: string): RepairableFinding | undefined {
   const matching = withPerNodeFindings(findings).filter((f) => f.id === id);
   return repairableFindings(
-    matching.map((f) => (f.withheld ? { ...f, remedy: repairRemedy(f.withheld) } : f)),
+    matching.map((f) => (f.repairOnRequest ? { ...f, remedy: repairRemedy(f.repairOnRequest) } : f)),
   )[0];
 }
 
@@ -202,5 +207,5 @@ export function findCurrentFinding<F extends Finding>(findings: readonly F[], id
   const [rule = ''] = id.split('/', 1);
   const subjects = new Set(id.slice(rule.length + 1).split(' '));
   if (subjects.has(SEVERAL_NODES_SUBJECT_KEY)) return findings.find((f) => f.rule === rule);
-  return findings.find((f) => f.rule === rule && f.about.split(' ').some((word) => subjects.has(word)));
+  return findings.find((f) => f.rule === rule && f.subjectKey.split(' ').some((word) => subjects.has(word)));
 }

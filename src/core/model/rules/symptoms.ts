@@ -27,8 +27,8 @@ export const SYMPTOMS_OF_MISSING_SENTINELS: SymptomRules = {
 export function symptomsOfLostReplica(replica: NodeSnapshot, snapshot: TopologySnapshot): SymptomRules[] {
   const master = masterOf(replica, snapshot);
   return [
-    { rules: ['too-few-good-replicas'], ...(master && { on: [master.id] }) },
-    { rules: ['unreachable-replica'], on: [replica.id] },
+    { rules: ['too-few-good-replicas'], ...(master && { onlyOnNodeIds: [master.id] }) },
+    { rules: ['unreachable-replica'], onlyOnNodeIds: [replica.id] },
   ];
 }
 
@@ -44,12 +44,12 @@ export function symptomsOfUnresponsiveNodes(
   snapshot: TopologySnapshot,
 ): SymptomRules[] {
   const replicas = replicasOfMasters(nodes, snapshot);
-  const hasReplicas = snapshot.shape !== 'cluster' && nodes.some((node) => node.intended !== 'sentinel');
+  const hasReplicas = snapshot.shape !== 'cluster' && nodes.some((node) => node.intendedRole !== 'sentinel');
   return [
-    { rules: ['no-master', 'owner-away', 'lost-majority'], on: nodeIdsOf(nodes) },
+    { rules: ['no-master', 'owner-away', 'lost-majority'], onlyOnNodeIds: nodeIdsOf(nodes) },
     ...(replicas.length > 0 ? [{ rules: ['no-master', 'unresolved-name'] as const }] : []),
     ...(hasReplicas ? [{ rules: ['too-few-good-replicas'] as const }] : []),
-    ...(nodes.some((node) => node.intended === 'sentinel') ? [SYMPTOMS_OF_MISSING_SENTINELS] : []),
+    ...(nodes.some((node) => node.intendedRole === 'sentinel') ? [SYMPTOMS_OF_MISSING_SENTINELS] : []),
   ];
 }
 
@@ -61,15 +61,15 @@ export function symptomsOfRefusingNodes(
   const replicas = replicasOfMasters(nodes, snapshot);
   const hasMaster = replicas.length > 0 || nodes.some((node) => observedRole(node) === 'master');
   return [
-    { rules: ['link-unexplained', 'link-protected-mode'], on: nodeIdsOf(replicas) },
-    { rules: ['unreachable-replica', 'sentinel-cannot-reach'], on: nodeIdsOf(nodes) },
+    { rules: ['link-unexplained', 'link-protected-mode'], onlyOnNodeIds: nodeIdsOf(replicas) },
+    { rules: ['unreachable-replica', 'sentinel-cannot-reach'], onlyOnNodeIds: nodeIdsOf(nodes) },
     ...(hasMaster ? [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER] : []),
   ];
 }
 
 /** For a problem that makes these nodes exit. */
 export const symptomsOfExit = (nodes: readonly NodeSnapshot[]): SymptomRules[] => [
-  { rules: ['exited', 'restarting'], on: nodeIdsOf(nodes) },
+  { rules: ['exited', 'restarting'], onlyOnNodeIds: nodeIdsOf(nodes) },
 ];
 
 /** The symptoms of cluster nodes that respond, but cannot reach each other. */

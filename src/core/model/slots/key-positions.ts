@@ -2,7 +2,7 @@ import type { MonitorFeedCommand } from '../parse/monitor';
 import { asArray } from '../util/json';
 import type { ByteString } from './key-names';
 
-export type CommandArgs = Pick<MonitorFeedCommand, 'name' | 'length' | 'argAt'>;
+export type CommandArgs = Pick<MonitorFeedCommand, 'name' | 'argCount' | 'argAt'>;
 
 /** By command, or command and subcommand. `last` counts from the end if it is negative. */
 export type KeyPositionTable = ReadonlyMap<string, KeyPositionSpec>;
@@ -15,8 +15,8 @@ export function parseKeyPositions(reply: unknown): KeyPositionTable {
   const positions = new Map<string, KeyPositionSpec>();
   const add = (entry: unknown): void => {
     const [name, , flags, first, last, step, , , , subcommands] = asArray(entry);
-    const fixed = { first: Number(first), last: Number(last), step: Math.max(Number(step), 1) };
-    const spec = asArray(flags).includes('movablekeys') ? 'movable' : fixed;
+    const staticPositions = { first: Number(first), last: Number(last), step: Math.max(Number(step), 1) };
+    const spec = asArray(flags).includes('movablekeys') ? 'movable' : staticPositions;
     positions.set(String(name).toUpperCase(), asArray(subcommands).length > 0 ? 'container' : spec);
     asArray(subcommands).forEach(add);
   };
@@ -30,11 +30,11 @@ export const isScriptOrFunctionCall = (name: string): boolean =>
 export function sliceArgs(
   command: CommandArgs,
   first: number,
-  last: number = command.length - 1,
+  last: number = command.argCount - 1,
   step = 1,
 ): ByteString[] {
   const args: ByteString[] = [];
-  for (let i = first; i <= last && i < command.length; i += step) args.push(command.argAt(i));
+  for (let i = first; i <= last && i < command.argCount; i += step) args.push(command.argAt(i));
   return args;
 }
 
@@ -42,7 +42,7 @@ export function sliceArgs(
 function moduleKeys(command: CommandArgs): ByteString[] | undefined {
   switch (command.name) {
     case 'JSON.MGET':
-      return sliceArgs(command, 1, command.length - 2);
+      return sliceArgs(command, 1, command.argCount - 2);
     case 'CMS.MERGE':
     case 'TDIGEST.MERGE':
       return [command.argAt(1), ...sliceArgs(command, 3, 2 + Number(command.argAt(2)))];
@@ -56,7 +56,7 @@ function moduleKeys(command: CommandArgs): ByteString[] | undefined {
 
 /** The keys of a command; undefined if only COMMAND GETKEYS can tell. */
 export function commandKeysOf(command: CommandArgs, table: KeyPositionTable): ByteString[] | undefined {
-  const { name, length } = command;
+  const { name, argCount: length } = command;
   // Asking would send every script and its values back to the server.
   if (isScriptOrFunctionCall(name)) return sliceArgs(command, 3, 2 + Number(command.argAt(2)));
   if (name === 'COMMAND') return [];

@@ -61,7 +61,7 @@ export interface MigrationProgress {
   /** ms; undefined if it cannot be estimated yet. */
   readonly remainingMs: number | undefined;
   /** The moves in progress right now. */
-  readonly current: readonly SlotMove[];
+  readonly currentMoves: readonly SlotMove[];
   /** Notes for the user: a fallback to another method and its reason, big keys, waiting for a replica. */
   readonly remarks: readonly Text[];
 }
@@ -71,7 +71,7 @@ export interface LastMigrationOutcome {
   /** ms since 1970. */
   readonly at: number;
   readonly outcome: MigrationResult['outcome'] | 'failed';
-  readonly what: Text;
+  readonly summary: Text;
   readonly remarks: readonly Text[];
 }
 
@@ -82,7 +82,7 @@ export interface MigrationResult {
   /** The slots that have a new owner. Not reported for finishing or undoing a migration. */
   readonly moves?: readonly SlotMove[];
   /** Those of the remarks that report evicted keys or a full master. */
-  readonly losses?: readonly Text[];
+  readonly lossRemarks?: readonly Text[];
   /** Slots that are still open, which they can be if finishing or undoing a migration was canceled. */
   readonly slotsOpen?: number;
   readonly tookMs: number;

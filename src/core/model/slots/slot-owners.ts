@@ -1,4 +1,4 @@
-import { claimedSlotsOf, clusterPeersOf, clusterViewOf, slotsReportedByPeer } from '../cluster-facts';
+import { claimedSlotsOf, clusterPeersOf, clusterViewOf, slotsAccordingToPeers } from '../cluster-facts';
 import {
   countSlots,
   mergeSlotRanges,
@@ -13,11 +13,11 @@ import { deepEqual } from '../util/deep-equal';
 
 interface SlotOwners {
   /** By slot: the id of the responding master that claims it; undefined if there is none. */
-  readonly owner: readonly (string | undefined)[];
-  readonly unserved: readonly SlotRange[];
+  readonly ownerIdBySlot: readonly (string | undefined)[];
+  readonly unservedSlots: readonly SlotRange[];
   readonly unservedCount: number;
   /** Slots that several responding masters claim, or for which a responding node lists another owner. */
-  readonly disputed: readonly SlotRange[];
+  readonly disputedSlots: readonly SlotRange[];
 }
 
 interface CacheEntry {
@@ -33,7 +33,7 @@ export function slotOwners(snapshot: TopologySnapshot): SlotOwners {
   // A view stays the same object while its content is unchanged (polling.ts), so in most rounds the cached result is
   // valid.
   const inputs = snapshot.nodes.flatMap((n) =>
-    n.answer.kind === 'data' ? [n.id, observedRole(n), n.answer.cluster] : [n.id],
+    n.pollResult.kind === 'data' ? [n.id, observedRole(n), n.pollResult.cluster] : [n.id],
   );
   const key = inputs.find((part) => typeof part === 'object');
   if (typeof key !== 'object') return computeSlotOwners(snapshot);
@@ -48,8 +48,8 @@ export function slotOwners(snapshot: TopologySnapshot): SlotOwners {
 
 /** The unserved slots, except those of masters outside this engine that are up. */
 export function slotsWithoutLiveMaster(snapshot: TopologySnapshot): readonly SlotRange[] {
-  const externalSlots = snapshot.nodes.flatMap((n) => slotsReportedByPeer(n, snapshot) ?? []);
-  return subtractSlots(slotOwners(snapshot).unserved, mergeSlotRanges(externalSlots, []));
+  const externalSlots = snapshot.nodes.flatMap((n) => slotsAccordingToPeers(n, snapshot) ?? []);
+  return subtractSlots(slotOwners(snapshot).unservedSlots, mergeSlotRanges(externalSlots, []));
 }
 
 function computeSlotOwners(snapshot: TopologySnapshot): SlotOwners {
@@ -66,10 +66,10 @@ function computeSlotOwners(snapshot: TopologySnapshot): SlotOwners {
   markDisagreements(snapshot, owner, disputed);
   const unserved = slotRangesWhere((s) => owner[s] === undefined);
   return {
-    owner,
-    unserved,
+    ownerIdBySlot: owner,
+    unservedSlots: unserved,
     unservedCount: countSlots(unserved),
-    disputed: slotRangesWhere((s) => disputed[s] === 1),
+    disputedSlots: slotRangesWhere((s) => disputed[s] === 1),
   };
 }
 
@@ -97,9 +97,9 @@ function markDisagreements(
 function claimsByClusterId(snapshot: TopologySnapshot) {
   const claims = new Map<string, { readonly id: string; readonly slots: readonly SlotRange[] }>();
   for (const node of snapshot.nodes) {
-    if (node.answer.kind !== 'data' || !node.answer.cluster) continue;
+    if (node.pollResult.kind !== 'data' || !node.pollResult.cluster) continue;
     const slots = observedRole(node) === 'master' ? claimedSlotsOf(node) : [];
-    claims.set(node.answer.cluster.myId, { id: node.id, slots });
+    claims.set(node.pollResult.cluster.myId, { id: node.id, slots });
   }
   return claims;
 }

@@ -24,7 +24,7 @@ export interface SlotStats {
   /** A number for each of the 16,384 slots. Metrics that no server provides are left out. */
   readonly metrics: Readonly<Partial<Record<SlotMetric, readonly number[]>>>;
   /** Masters without statistics, and the error they returned. */
-  readonly silent: readonly { readonly node: string; readonly why: string }[];
+  readonly mastersWithoutStats: readonly { readonly node: string; readonly why: string }[];
 }
 
 /** Whether any responding master supports per-slot statistics. */
@@ -32,9 +32,9 @@ export function supportsSlotStats({ shape, nodes }: TopologySnapshot): boolean {
   if (shape !== 'cluster') return false;
   return nodes.some(
     (n) =>
-      n.answer.kind === 'data' &&
+      n.pollResult.kind === 'data' &&
       observedRole(n) === 'master' &&
-      serverSupports(n.answer.server, 'slotStats'),
+      serverSupports(n.pollResult.server, 'slotStats'),
   );
 }
 
@@ -43,7 +43,7 @@ export const isSlotStats = objectWith<SlotStats>({
   at: isNumber,
   metrics: (v) =>
     isRecord(v) && Object.entries(v).every(([name, all]) => isMetric(name) && isNumberPerSlot(all)),
-  silent: listOf(objectWith({ node: isString, why: isString })),
+  mastersWithoutStats: listOf(objectWith({ node: isString, why: isString })),
 });
 
 const isMetric = (name: string): name is SlotMetric => SLOT_METRICS.some((metric) => metric === name);

@@ -1,5 +1,5 @@
 import { clusterViewOf } from '../cluster-facts';
-import type { StrandedKeyCounts } from '../observed/evidence/cluster';
+import type { KeyCountsOutsideOwnSlots } from '../observed/evidence/cluster';
 import { includesSlot } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
 import { observedRole } from '../topology';
@@ -8,8 +8,8 @@ import { observedRole } from '../topology';
  * The keys that a master has in slots of other masters; undefined if none are known. They were counted up to a minute
  * ago, so slots that it now owns or imports are left out.
  */
-export function strandedKeysOn(node: NodeSnapshot): StrandedKeyCounts | undefined {
-  const stranded = node.evidence?.strandedKeys;
+export function strandedKeysOn(node: NodeSnapshot): KeyCountsOutsideOwnSlots | undefined {
+  const stranded = node.evidence?.keysOutsideOwnSlots;
   const view = clusterViewOf(node);
   if (stranded?.kind !== 'found' || !view || observedRole(node) !== 'master') return undefined;
   if (!stranded.slots) return stranded;

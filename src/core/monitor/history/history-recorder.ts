@@ -15,7 +15,7 @@ interface NodeHistory {
   readonly series: Map<HistorySeriesName, TimeSeriesBuffer>;
   /** The time of the latest point, ms. */
   lastPointAt: number;
-  mark?: OffsetReading | undefined;
+  lastOffsetReading?: OffsetReading | undefined;
   /** The replication id in its latest answer, however old. */
   replicationId?: string;
 }
@@ -88,16 +88,16 @@ export class ReplicationHistory {
   }
 
   #recordSample(node: NodeSnapshot, topology: TopologySnapshot): void {
-    const { answer } = node;
-    if (answer.kind === 'sentinel' || answer.kind === 'pending') return;
+    const { pollResult } = node;
+    if (pollResult.kind === 'sentinel' || pollResult.kind === 'pending') return;
     const nodeHistories = this.#nodeHistoriesByTopology.get(topology.id) ?? new Map<string, NodeHistory>();
     const history: NodeHistory = nodeHistories.get(node.id) ?? { series: new Map(), lastPointAt: 0 };
-    const at = answer.kind === 'data' ? answer.at : this.now();
-    if (at <= history.lastPointAt || (answer.kind !== 'data' && history.series.size === 0)) return;
+    const at = pollResult.kind === 'data' ? pollResult.at : this.now();
+    if (at <= history.lastPointAt || (pollResult.kind !== 'data' && history.series.size === 0)) return;
     const hasGap = at - history.lastPointAt > MAX_MISSED_INTERVALS * this.intervalMs();
     const sample = {
-      ...historySampleOf(node, topology, hasGap ? undefined : history.mark),
-      historyBegan: offsetAtReplicationIdChange(history, answer),
+      ...historySampleOf(node, topology, hasGap ? undefined : history.lastOffsetReading),
+      historyBegan: offsetAtReplicationIdChange(history, pollResult),
     };
     for (const name of HISTORY_SERIES_NAMES) {
       const buffer = history.series.get(name) ?? new TimeSeriesBuffer();
@@ -108,9 +108,10 @@ export class ReplicationHistory {
       buffer.push(at, sample[name]);
       history.series.set(name, buffer);
     }
-    const master = answer.kind === 'data' && answer.replication.role === 'master' && answer.replication;
-    history.mark = master ? toOffsetReading(master, at) : undefined;
-    if (answer.kind === 'data') history.replicationId = answer.replication.replicationId;
+    const master =
+      pollResult.kind === 'data' && pollResult.replication.role === 'master' && pollResult.replication;
+    history.lastOffsetReading = master ? toOffsetReading(master, at) : undefined;
+    if (pollResult.kind === 'data') history.replicationId = pollResult.replication.replicationId;
     history.lastPointAt = at;
     this.#nodeHistoriesByTopology.set(topology.id, nodeHistories.set(node.id, history));
   }
@@ -126,7 +127,10 @@ export class ReplicationHistory {
 }
 
 /** The offset at which a node's replication id changed, or NaN if it did not. */
-function offsetAtReplicationIdChange({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {
-  if (answer.kind !== 'data' || replicationId === undefined) return Number.NaN;
-  return answer.replication.replicationId === replicationId ? Number.NaN : answer.replication.offset;
+function offsetAtReplicationIdChange(
+  { replicationId }: NodeHistory,
+  pollResult: NodeSnapshot['pollResult'],
+): number {
+  if (pollResult.kind !== 'data' || replicationId === undefined) return Number.NaN;
+  return pollResult.replication.replicationId === replicationId ? Number.NaN : pollResult.replication.offset;
 }

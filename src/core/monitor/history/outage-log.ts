@@ -15,7 +15,7 @@ const MAX_OUTAGE_AGE_MS = 300_000;
 export function findConfirmedOutage(snapshot: TopologySnapshot): Outage | undefined {
   const outage = outageOf(toDisplaySnapshot(snapshot));
   const isClusterDown = snapshot.nodes.some(
-    ({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'fail',
+    ({ pollResult }) => pollResult.kind === 'data' && pollResult.cluster?.state === 'fail',
   );
   return isClusterDown || outage?.downNodes.length ? outage : undefined;
 }

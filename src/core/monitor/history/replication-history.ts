@@ -29,13 +29,13 @@ export function backlogCoverageSeconds(
 export function predictResync(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
   if (!sharesReplicationHistory(replica, master)) return 'full';
   const bytesBehind = master.offset - replica.offset;
-  return bytesBehind >= 0 && bytesBehind <= master.backlogHeld ? 'partial' : 'full';
+  return bytesBehind >= 0 && bytesBehind <= master.backlogUsedBytes ? 'partial' : 'full';
 }
 
 function sharesReplicationHistory({ replicationId, offset }: ReplicaFacts, master: MasterFacts): boolean {
   if (replicationId === master.replicationId) return true;
-  const { former } = master;
-  return former !== undefined && replicationId === former.id && offset < former.until;
+  const { formerHistory: former } = master;
+  return former !== undefined && replicationId === former.id && offset < former.endOffset;
 }
 
 /** A master's replication offset at one point in time. Two of these give a rate. */
@@ -77,9 +77,9 @@ export function bytesBehindMaster(node: NodeSnapshot, snapshot: TopologySnapshot
   const reportedLag = lagBytes(node, snapshot);
   if (reportedLag !== undefined) return reportedLag;
   const master = masterOf(node, snapshot);
-  if (node.answer.kind !== 'data' || master?.answer.kind !== 'data') return Number.NaN;
-  const replicaFacts = node.answer.replication;
-  const masterFacts = master.answer.replication;
+  if (node.pollResult.kind !== 'data' || master?.pollResult.kind !== 'data') return Number.NaN;
+  const replicaFacts = node.pollResult.replication;
+  const masterFacts = master.pollResult.replication;
   if (replicaFacts.replicationId !== masterFacts.replicationId) return Number.NaN;
   return Math.max(0, masterFacts.offset - replicaFacts.offset);
 }
@@ -89,9 +89,9 @@ export function bytesBehindMaster(node: NodeSnapshot, snapshot: TopologySnapshot
  * last heard from its master or since the link broke. NaN if unknown.
  */
 export function secondsSinceMasterContact(node: NodeSnapshot, snapshot: TopologySnapshot): number {
-  const { answer } = node;
-  if (answer.kind !== 'data' || answer.replication.role !== 'replica') return Number.NaN;
-  const { link, linkDownSeconds, lastIoSeconds } = answer.replication;
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data' || pollResult.replication.role !== 'replica') return Number.NaN;
+  const { linkStatus: link, linkDownSeconds, lastIoSeconds } = pollResult.replication;
   const seconds =
     link === 'up'
       ? (replicaEntryOnMaster(node, snapshot)?.lagSeconds ?? lastIoSeconds ?? Number.NaN)
@@ -109,14 +109,14 @@ export function historySampleOf(
   snapshot: TopologySnapshot,
   previousReading: OffsetReading | undefined,
 ): HistorySample {
-  const { answer } = node;
-  if (answer.kind !== 'data') return UNKNOWN_SAMPLE;
-  const opsPerSecond = answer.server.opsPerSecond;
-  const { replication } = answer;
+  const { pollResult } = node;
+  if (pollResult.kind !== 'data') return UNKNOWN_SAMPLE;
+  const opsPerSecond = pollResult.server.opsPerSecond;
+  const { replication } = pollResult;
   if (replication.role === 'master') {
     const bytesPerSecond = replicationBytesPerSecond(
       previousReading,
-      toOffsetReading(replication, answer.at),
+      toOffsetReading(replication, pollResult.at),
     );
     return { ...UNKNOWN_SAMPLE, bytesPerSecond, opsPerSecond };
   }

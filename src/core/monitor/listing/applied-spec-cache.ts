@@ -1,4 +1,4 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
+import type { ContainerSummary } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { readAppliedSpecFromNode } from '../../docker/records/applied-records';
 import { warnOnError } from '../../model/failure';
@@ -22,11 +22,11 @@ export class AppliedSpecCache {
   async fillMissingRecords(
     engine: Engine,
     records: AppliedRecordsById,
-    rows: readonly ContainerRow[],
+    rows: readonly ContainerSummary[],
     isSpecUnchanged: (topologyId: string) => boolean,
   ): Promise<AppliedRecordsById> {
-    const nodes = rows.flatMap(({ labels, facts }) =>
-      labels && !facts.machineIsAway ? { ...labels, facts } : [],
+    const nodes = rows.flatMap(({ nodeLabels: labels, facts }) =>
+      labels && !facts.isMachineUnreachable ? { ...labels, facts } : [],
     );
     const nodesByTopology = Map.groupBy(nodes, ({ topology }) => topology);
     for (const id of this.#specCopiesByTopology.keys())

@@ -1,4 +1,4 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
+import type { ContainerSummary } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { readContainerFile, statContainerFile } from '../../docker/files/files';
 import {
@@ -54,14 +54,14 @@ export class CompletionTracker {
   }
 
   /** The labels of the nodes that another window may still be creating or adding. */
-  unfinishedNodeLabels(rows: readonly ContainerRow[]): NodeLabels[] {
+  unfinishedNodeLabels(rows: readonly ContainerSummary[]): NodeLabels[] {
     return labeledNodes(rows)
       .filter((node) => this.#needsMarkerCheck(node))
-      .map(({ labels }) => labels);
+      .map(({ nodeLabels: labels }) => labels);
   }
 
   /** Reads the marker files of creations and additions not yet known to be complete. */
-  async read(engine: Engine, rows: readonly ContainerRow[]): Promise<void> {
+  async readMarkerFiles(engine: Engine, rows: readonly ContainerSummary[]): Promise<void> {
     const now = Date.now();
     for (const [id, at] of this.#markerMissingAtByContainer)
       if (now - at >= MISSING_MARKER_RECHECK_DELAY_MS) this.#markerMissingAtByContainer.delete(id);
@@ -69,7 +69,7 @@ export class CompletionTracker {
       (node) => this.#needsMarkerCheck(node) && !this.#markerMissingAtByContainer.has(node.facts.id),
     );
     await Promise.all(
-      nodesToCheck.map(async ({ labels, facts }) => {
+      nodesToCheck.map(async ({ nodeLabels: labels, facts }) => {
         const logReadError = debugOnError(this.log, `the marker file of ${facts.name} could not be read`);
         const bytes = await readMarkerFileSize(engine, labels, facts.id).catch(logReadError);
         if (bytes === undefined) {
@@ -84,15 +84,15 @@ export class CompletionTracker {
   }
 
   /** Whether a node's marker has not been read, and is not one that this window is about to write. */
-  #needsMarkerCheck({ labels, facts }: LabeledNode): boolean {
+  #needsMarkerCheck({ nodeLabels: labels, facts }: LabeledNode): boolean {
     if (this.creatingTopologyIds.has(labels.topology)) return false;
     if (labels.addition === undefined) return !this.completeTopologyIds.has(labels.topology);
     return !this.joinedContainerIds.has(facts.id) && !this.runningAdditionIds.has(labels.addition);
   }
 }
 
-const labeledNodes = (rows: readonly ContainerRow[]): LabeledNode[] =>
-  rows.flatMap(({ labels, facts }) => (labels ? [{ labels, facts }] : []));
+const labeledNodes = (rows: readonly ContainerSummary[]): LabeledNode[] =>
+  rows.flatMap(({ nodeLabels: labels, facts }) => (labels ? [{ nodeLabels: labels, facts }] : []));
 
 /**
  * The size of a node's marker file in bytes, or undefined if its volume does not show that its creation was finished.

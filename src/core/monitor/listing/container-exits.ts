@@ -1,4 +1,4 @@
-import { type ContainerRow, isContainerRunningOrPaused } from '../../docker/containers/container-row';
+import { type ContainerSummary, isContainerRunningOrPaused } from '../../docker/containers/container-row';
 import type { EngineEvent } from '../../docker/events';
 
 /** If the engine still lists a container as running this long after reporting its exit, the list is believed. ms */
@@ -29,7 +29,7 @@ export class ContainerExitTracker {
    * Returns the engine's list with known exits applied. Forgets exits that the list already shows.
    * @param requestedAt when the list was requested, ms: it does not cover later exits
    */
-  withExitsApplied(rows: readonly ContainerRow[], requestedAt: number): readonly ContainerRow[] {
+  withExitsApplied(rows: readonly ContainerSummary[], requestedAt: number): readonly ContainerSummary[] {
     if (this.#exits.size === 0) return rows;
     const runningIds = new Set(rows.filter(isContainerRunningOrPaused).map(({ facts }) => facts.id));
     for (const [id, { at }] of this.#exits) {

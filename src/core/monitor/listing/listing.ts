@@ -1,4 +1,4 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
+import type { ContainerSummary } from '../../docker/containers/container-row';
 import { listAllContainers, listTopologyContainers } from '../../docker/containers/list-containers';
 import type { Engine } from '../../docker/engine';
 import type { EngineEvent } from '../../docker/events';
@@ -14,9 +14,9 @@ import {
   wasCreatedByRunCommand,
 } from '../../docker/records/temporary-marks';
 import {
+  backupListIn,
   listAllVolumes,
   listTopologyVolumes,
-  readBackupList,
   volumesWithLabel,
 } from '../../docker/volumes/volumes';
 import { warnOnError } from '../../model/failure';
@@ -34,7 +34,7 @@ import { CompletionTracker } from './completion-tracker';
 import { ContainerExitTracker } from './container-exits';
 import { topologiesFromLabels } from './topologies-from-labels';
 import { TopologyResourceCache } from './topology-resource-cache';
-import { UnfinishedWorkTracker } from './unfinished-work-tracker';
+import { UnfinishedOperationTracker } from './unfinished-operation-tracker';
 
 interface ListingOptions extends MonitorContext {
   /** Called each time the store has been updated with a new list. */
@@ -48,7 +48,7 @@ const DEBOUNCE_DELAY_MS = 40;
 const STALE_LIST_DELAY_MS = 200;
 
 /** Another window's creation or restore ends without an event, so its state is checked this often, ms. */
-const OTHER_WORK_POLL_INTERVAL_MS = 2000;
+const OTHER_OPERATION_POLL_INTERVAL_MS = 2000;
 
 /**
  * A machine of a Swarm may be back without an event, and a run may take or leave a topology without one. While there are
@@ -62,12 +62,12 @@ const UNVIEWED_LIST_DELAY_MS = 30_000;
 /** How long a full listing waits for containers that are being examined, ms. */
 const EXAMINATION_TIMEOUT_MS = 1500;
 
-type ContainerRows = readonly ContainerRow[];
+type ContainerRows = readonly ContainerSummary[];
 
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class TopologyLister {
   readonly completionTracker: CompletionTracker;
-  readonly work: UnfinishedWorkTracker;
+  readonly unfinishedOperations: UnfinishedOperationTracker;
   readonly #resourceCache: TopologyResourceCache;
   readonly #appliedSpecCache: AppliedSpecCache;
   readonly #exitTracker = new ContainerExitTracker();
@@ -93,7 +93,7 @@ export class TopologyLister {
 
   constructor(private readonly options: ListingOptions) {
     this.completionTracker = new CompletionTracker(options.log);
-    this.work = new UnfinishedWorkTracker(options.log);
+    this.unfinishedOperations = new UnfinishedOperationTracker(options.log);
     this.#appliedSpecCache = new AppliedSpecCache(options.log);
     this.#resourceCache = new TopologyResourceCache(
       this.completionTracker.creatingTopologyIds,
@@ -163,7 +163,7 @@ export class TopologyLister {
     this.#nextListingAt = dueAt;
     this.#timer = setTimeout(() => {
       this.#nextListingAt = Number.POSITIVE_INFINITY;
-      this.containers().catch(warnOnError(this.options.log, 'list'));
+      this.listContainers().catch(warnOnError(this.options.log, 'list'));
     }, afterMs);
   }
 
@@ -172,7 +172,7 @@ export class TopologyLister {
    * @param mayExamine whether to examine containers that may be servers even if nothing is being viewed
    * @throws Failure
    */
-  async everything(mayExamine = true): Promise<void> {
+  async listEverything(mayExamine = true): Promise<void> {
     const engine = this.#engine;
     if (!engine) return;
     const networks = await listTopologyNetworks(engine);
@@ -181,15 +181,15 @@ export class TopologyLister {
     this.#mayHaveTemporaryTopologies = true;
     this.#mustReadVolumes = true;
     this.completionTracker.recheckMissingMarkers();
-    await this.containers();
-    if (await this.options.discovery.waitForExaminations(EXAMINATION_TIMEOUT_MS)) await this.containers();
+    await this.listContainers();
+    if (await this.options.discovery.waitForExaminations(EXAMINATION_TIMEOUT_MS)) await this.listContainers();
   }
 
   /**
    * Lists the containers. Changes during a listing are covered by the next one.
    * @throws Failure
    */
-  containers(): Promise<void> {
+  listContainers(): Promise<void> {
     return this.#listQueue.enqueue();
   }
 
@@ -198,9 +198,9 @@ export class TopologyLister {
    * such a process, waits for it to show a sign of life or for its lease to lapse, and lists them again.
    * @throws Failure
    */
-  async waitForUncertainWork(topologies: readonly TopologySnapshot[]): Promise<void> {
-    if (this.#engine && (await this.work.waitForUncertainLeases(this.#engine, topologies)))
-      await this.containers();
+  async waitForUncertainOperations(topologies: readonly TopologySnapshot[]): Promise<void> {
+    if (this.#engine && (await this.unfinishedOperations.waitForUncertainLeases(this.#engine, topologies)))
+      await this.listContainers();
   }
 
   async #listOnce(): Promise<void> {
@@ -231,17 +231,18 @@ export class TopologyLister {
       unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
     );
     const unfinished = [...this.completionTracker.unfinishedNodeLabels(listedRows), ...unfinishedChanges];
-    if (await this.work.update(engine, unfinished, this.#restoreRecords, this.#changeNotes))
+    if (await this.unfinishedOperations.update(engine, unfinished, this.#restoreRecords, this.#changeNotes))
       this.completionTracker.recheckMissingMarkers();
     // Likewise, a change may have finished since its record was read.
-    if (unfinishedChanges.some(({ creator }) => this.work.hasEnded(creator))) await this.#readVolumes(engine);
+    if (unfinishedChanges.some(({ creator }) => this.unfinishedOperations.hasEnded(creator)))
+      await this.#readVolumes(engine);
     const isSpecUnchanged = (id: string): boolean =>
       this.completionTracker.creatingTopologyIds.has(id) || temporaryById.has(id);
     const [appliedRecords] = await Promise.all([
       this.#appliedSpecCache.fillMissingRecords(engine, this.#appliedRecords, listedRows, isSpecUnchanged),
-      this.completionTracker.read(engine, listedRows),
+      this.completionTracker.readMarkerFiles(engine, listedRows),
     ]);
-    const topologyIds = listedRows.flatMap(({ labels }) => (labels ? [labels.topology] : []));
+    const topologyIds = listedRows.flatMap(({ nodeLabels: labels }) => (labels ? [labels.topology] : []));
     await store.annotator.readRecords(topologyIds, listVolumes);
     const missingResources = await this.#resourceCache.findMissingResources(engine, listedRows);
     const partitions = await readPartitions(
@@ -256,7 +257,7 @@ export class TopologyLister {
     discovery.updateContainers(discovery.enabled ? rows : [], this.#mayExamineContainers || viewers.hasAny);
     this.#mayExamineContainers = false;
     const previous = new Map(store.topologies.map((t) => [t.id, t]));
-    const { absentMachines } = engine;
+    const { unreachableMachines: absentMachines } = engine;
     const topologies = topologiesFromLabels(rows, {
       previousTopologies: previous,
       completeTopologyIds: this.completionTracker.completeTopologyIds,
@@ -264,8 +265,9 @@ export class TopologyLister {
       joinedContainerIds: this.completionTracker.joinedContainerIds,
       runningAdditionIds: this.completionTracker.runningAdditionIds,
       isAbandoned: ({ topology, addition, creator }) =>
-        this.completionTracker.abandonedIds.has(addition ?? topology) || this.work.hasEnded(creator),
-      engine: engine.id,
+        this.completionTracker.abandonedIds.has(addition ?? topology) ||
+        this.unfinishedOperations.hasEnded(creator),
+      engineId: engine.id,
       unreachableMachines: absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
       leftoverResourceLabels: this.#resourceCache.findTopologiesWithoutContainers(
@@ -274,14 +276,16 @@ export class TopologyLister {
       ),
       missingResources,
       appliedRecords,
-      isCreatorActive: (creator) => !this.work.hasEnded(creator),
-      temporary: temporaryById,
+      isCreatorActive: (creator) => !this.unfinishedOperations.hasEnded(creator),
+      temporaryTopologies: temporaryById,
     });
     const allTopologies = [...topologies, ...discovery.topologies(rows, topologies, previous)];
     store.setTopologies(
       allTopologies.map((topology) => ({
-        ...this.work.withUnfinishedWork(withPartitionState(topology, partitions.get(topology.id))),
-        ...(absentMachines.length > 0 && { absentMachines }),
+        ...this.unfinishedOperations.withUnfinishedOperations(
+          withPartitionState(topology, partitions.get(topology.id)),
+        ),
+        ...(absentMachines.length > 0 && { unreachableMachines: absentMachines }),
       })),
       !discovery.isExamining,
     );
@@ -289,9 +293,13 @@ export class TopologyLister {
     store.setDrills(drillRecordsIn(rows.filter(hasExitedByItself)), drillRecordsIn(running));
     onListed();
     if (this.#exitTracker.hasUnlistedExits) this.scheduleListing(STALE_LIST_DELAY_MS);
-    if (allTopologies.some((t) => this.#isBeingCreatedElsewhere(t) || this.work.hasRunningWork(t)))
-      this.scheduleListing(OTHER_WORK_POLL_INTERVAL_MS);
-    const hasAbsentMachine = rows.some(({ facts }) => facts.machineIsAway);
+    if (
+      allTopologies.some(
+        (t) => this.#isBeingCreatedElsewhere(t) || this.unfinishedOperations.hasRunningOperation(t),
+      )
+    )
+      this.scheduleListing(OTHER_OPERATION_POLL_INTERVAL_MS);
+    const hasAbsentMachine = rows.some(({ facts }) => facts.isMachineUnreachable);
     if (viewers.hasAny && (hasAbsentMachine || temporaryById.size > 0))
       this.scheduleListing(RECHECK_INTERVAL_MS);
   }
@@ -305,7 +313,7 @@ export class TopologyLister {
     });
     const volumes = volumesWithLabel(allVolumes, LABEL.topology);
     if (this.#engine !== engine) return volumes;
-    const { saved, unfinished } = readBackupList(allVolumes);
+    const { completed: saved, unfinished } = backupListIn(allVolumes);
     this.options.store.setBackups(saved, unfinished.length > 0);
     this.#resourceCache.update({ volumes });
     this.#appliedRecords = appliedSpecRecordsIn(allVolumes);
@@ -328,11 +336,11 @@ export class TopologyLister {
   }
 
   /** Whether another window is creating a topology or adding nodes to it. */
-  #isBeingCreatedElsewhere({ id, state, joining }: TopologySnapshot): boolean {
+  #isBeingCreatedElsewhere({ id, state, joiningNodes: joining }: TopologySnapshot): boolean {
     if (state === 'creating' && !this.completionTracker.creatingTopologyIds.has(id)) return true;
     return (
       joining?.some(
-        (n) => n.state === 'joining' && !this.completionTracker.runningAdditionIds.has(n.addition),
+        (n) => n.state === 'joining' && !this.completionTracker.runningAdditionIds.has(n.additionId),
       ) ?? false
     );
   }
@@ -342,7 +350,7 @@ export class TopologyLister {
  * The container with a drill's record runs for as long as its drill does. It exits by itself, with code 0, when the drill's
  * window is gone. When it is removed normally, it is killed instead.
  */
-const hasExitedByItself = ({ facts }: ContainerRow): boolean =>
+const hasExitedByItself = ({ facts }: ContainerSummary): boolean =>
   facts.state === 'exited' && /^Exited \(0\)/.test(facts.status);
 
 const drillRecordsIn = (rows: ContainerRows): InterruptedDrill[] =>

@@ -1,6 +1,6 @@
-import { type ContainerRow, isDuplicateDuringReplacement } from '../../docker/containers/container-row';
-import { answerWithoutPolling } from '../../model/answers/node-answers';
+import { type ContainerSummary, isDuplicateDuringReplacement } from '../../docker/containers/container-row';
 import { type AppliedSpecRecord, specFromAppliedRecord } from '../../model/observed/applied-record';
+import { pollResultFromContainer } from '../../model/poll-results/poll-results';
 import { withCurrentNodeCounts } from '../../model/sizes';
 import type {
   ContainerFacts,
@@ -15,7 +15,7 @@ import type { NodeLabels, TopologyLabels } from '../../stored/labels';
 import { toMissingNode } from '../../stored/node-volumes';
 import type { MissingResources } from './topology-resource-cache';
 
-type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
+type LabeledContainerRow = ContainerSummary & { readonly nodeLabels: NodeLabels };
 
 interface ListingContext {
   readonly previousTopologies: ReadonlyMap<string, TopologySnapshot>;
@@ -29,7 +29,7 @@ interface ListingContext {
   readonly runningAdditionIds: ReadonlySet<string>;
   /** Whether the topology or addition that a container was created for is known to have been abandoned. */
   readonly isAbandoned: (labels: NodeLabels) => boolean;
-  readonly engine: string;
+  readonly engineId: string;
   /** Machines of a Swarm whose containers are unknown. */
   readonly unreachableMachines: readonly string[];
   /** ms since 1970. */
@@ -43,7 +43,7 @@ interface ListingContext {
   /** Whether the holder of a lease has not been seen to end. */
   readonly isCreatorActive?: (creator: string | undefined) => boolean;
   /** The topologies that belong to runs, by id. */
-  readonly temporary?: ReadonlyMap<string, { readonly state: TemporaryTopologyState }>;
+  readonly temporaryTopologies?: ReadonlyMap<string, { readonly state: TemporaryTopologyState }>;
 }
 
 /**
@@ -51,13 +51,13 @@ interface ListingContext {
  * running; a stopped node has none.
  */
 export function topologiesFromLabels(
-  rows: readonly ContainerRow[],
+  rows: readonly ContainerSummary[],
   context: ListingContext,
 ): TopologySnapshot[] {
-  const labeledRows = rows.flatMap((row): LabeledRow[] =>
-    row.labels ? [{ ...row, labels: row.labels }] : [],
+  const labeledRows = rows.flatMap((row): LabeledContainerRow[] =>
+    row.nodeLabels ? [{ ...row, nodeLabels: row.nodeLabels }] : [],
   );
-  const rowsByTopology = Map.groupBy(labeledRows, ({ labels }) => labels.topology);
+  const rowsByTopology = Map.groupBy(labeledRows, ({ nodeLabels: labels }) => labels.topology);
   // Not every volume of a topology names its file.
   const labelsByTopology = new Map(
     [...context.leftoverResourceLabels, ...context.leftoverResourceLabels.filter((r) => r.file)].map((r) => [
@@ -74,8 +74,8 @@ export function topologiesFromLabels(
     ),
     ...withoutContainers.map((r) => topologyWithoutContainers(r, context)),
   ].map((topology) => {
-    const temporary = context.temporary?.get(topology.id)?.state;
-    return temporary ? { ...topology, temporary } : topology;
+    const temporary = context.temporaryTopologies?.get(topology.id)?.state;
+    return temporary ? { ...topology, temporaryState: temporary } : topology;
   });
 }
 
@@ -83,12 +83,12 @@ export function topologiesFromLabels(
  * Drops duplicate containers of a node. They exist while a container is being recreated, and remain if that was
  * interrupted.
  */
-const withoutDuplicates = (topologyRows: readonly LabeledRow[]): LabeledRow[] =>
+const withoutDuplicates = (topologyRows: readonly LabeledContainerRow[]): LabeledContainerRow[] =>
   topologyRows.filter((row) => !isDuplicateDuringReplacement(row, topologyRows));
 
 function buildTopology(
   id: string,
-  topologyRows: readonly LabeledRow[],
+  topologyRows: readonly LabeledContainerRow[],
   context: ListingContext,
 ): TopologySnapshot {
   const previous = context.previousTopologies.get(id);
@@ -99,31 +99,33 @@ function buildTopology(
     ? 'creating'
     : context.completeTopologyIds.has(id)
       ? 'complete'
-      : members.some(({ labels }) => !context.isAbandoned(labels))
+      : members.some(({ nodeLabels: labels }) => !context.isAbandoned(labels))
         ? 'creating'
         : spec && members.length >= nodeCount(spec)
           ? 'incomplete'
           : 'partial';
   const hasFewerNodesThanCreated = state === 'complete' && members.length < createdNodeCount(members);
   const record = context.appliedRecords?.get(id);
-  const nodeNames = members.map(({ labels }) => labels.node);
+  const nodeNames = members.map(({ nodeLabels: labels }) => labels.node);
   const missing = state === 'creating' ? undefined : findMissingParts(id, joining, context);
   return {
     id,
-    name: firstMember?.labels.name ?? joining[0]?.labels.name ?? id,
+    name: firstMember?.nodeLabels.name ?? joining[0]?.nodeLabels.name ?? id,
     origin: 'created',
     shape: shape ?? 'replication',
-    engine: context.engine,
-    file: topologyRows.find(({ labels }) => labels.file)?.labels.file,
+    engineId: context.engineId,
+    topologyFileId: topologyRows.find(({ nodeLabels: labels }) => labels.file)?.nodeLabels.file,
     spec: spec && record ? specFromAppliedRecord(spec, nodeNames, record) : spec,
     ...(record?.unfinished && { unfinishedChange: record.unfinished }),
     ...(context.isCreatorActive?.(record?.unfinished?.creator) && { isBeingChanged: true }),
     state,
     nodes: members.map((row) => buildNode(id, row, context)),
-    ...(missing && { missing }),
+    ...(missing && { missingParts: missing }),
     ...(hasFewerNodesThanCreated &&
-      context.unreachableMachines.length > 0 && { unseenMachines: context.unreachableMachines }),
-    ...(joining.length === 0 ? {} : { joining: joining.map((row) => buildJoiningNode(id, row, context)) }),
+      context.unreachableMachines.length > 0 && { machinesDownAtConnect: context.unreachableMachines }),
+    ...(joining.length === 0
+      ? {}
+      : { joiningNodes: joining.map((row) => buildJoiningNode(id, row, context)) }),
     revision: (previous?.revision ?? 0) + 1,
   };
 }
@@ -131,25 +133,31 @@ function buildTopology(
 /** Nodes that are being added or removed have volumes without containers too, but are not missing. */
 function findMissingParts(
   id: string,
-  joining: readonly LabeledRow[],
+  joining: readonly LabeledContainerRow[],
   { missingResources, runningAdditionIds, appliedRecords }: ListingContext,
 ): MissingTopologyParts | undefined {
-  const { volumes = [], network = false, holder = false } = missingResources?.get(id) ?? {};
+  const {
+    volumes = [],
+    isNetworkMissing: network = false,
+    isNetworkHolderMissing: holder = false,
+  } = missingResources?.get(id) ?? {};
   const unfinishedAdditions = new Set([
     ...runningAdditionIds,
-    ...joining.map(({ labels }) => labels.addition),
+    ...joining.map(({ nodeLabels: labels }) => labels.addition),
   ]);
   const leavingVolumes = appliedRecords?.get(id)?.unfinished?.leaving ?? [];
   const nodes = volumes
     .filter(({ addition, volume }) => !unfinishedAdditions.has(addition) && !leavingVolumes.includes(volume))
     .sort((a, b) => a.volume.localeCompare(b.volume, 'en', { numeric: true }))
     .map(toMissingNode);
-  return nodes.length > 0 || network || holder ? { nodes, network, holder } : undefined;
+  return nodes.length > 0 || network || holder
+    ? { nodes, isNetworkMissing: network, isNetworkHolderMissing: holder }
+    : undefined;
 }
 
 /** How many nodes were created for a topology, including those that were removed from it later. */
-function createdNodeCount(members: readonly LabeledRow[]): number {
-  const countByAddition = new Map(members.map(({ labels }) => [labels.addition, labels.nodes]));
+function createdNodeCount(members: readonly LabeledContainerRow[]): number {
+  const countByAddition = new Map(members.map(({ nodeLabels: labels }) => [labels.addition, labels.nodes]));
   return [...countByAddition.values()].reduce((sum, nodes) => sum + nodes, 0);
 }
 
@@ -162,7 +170,7 @@ function topologyWithoutContainers(
   const missing = findMissingParts(topology, [], context);
   const labeledVolumes = context.missingResources
     ?.get(topology)
-    ?.volumes.flatMap(({ labels }) => (labels ? [{ labels }] : []));
+    ?.volumes.flatMap(({ labels }) => (labels ? [{ nodeLabels: labels }] : []));
   const spec =
     context.appliedRecords?.get(topology)?.spec ?? currentShapeAndSpec(labeledVolumes ?? [], true).spec;
   return {
@@ -170,49 +178,53 @@ function topologyWithoutContainers(
     name,
     origin: 'created',
     shape: spec?.shape ?? 'replication',
-    engine: context.engine,
-    file,
+    engineId: context.engineId,
+    topologyFileId: file,
     spec,
     state: 'partial',
     nodes: [],
-    ...(missing && { missing }),
+    ...(missing && { missingParts: missing }),
     revision,
   };
 }
 
 /** A node that was added but not yet verified to have joined. */
-function buildJoiningNode(topologyId: string, row: LabeledRow, context: ListingContext): JoiningNode {
-  const { labels, facts } = row;
+function buildJoiningNode(
+  topologyId: string,
+  row: LabeledContainerRow,
+  context: ListingContext,
+): JoiningNode {
+  const { nodeLabels: labels, facts } = row;
   const addition = labels.addition ?? '';
   const isInProgress = context.runningAdditionIds.has(addition) || !context.isAbandoned(labels);
   return {
     ...nodeIdentityOf(topologyId, row),
     container: facts,
-    addition,
-    planned: labels.nodes,
+    additionId: addition,
+    plannedNodeCount: labels.nodes,
     state: isInProgress ? 'joining' : 'abandoned',
   };
 }
 
 function buildNode(
   topologyId: string,
-  row: LabeledRow,
+  row: LabeledContainerRow,
   { previousTopologies, now }: ListingContext,
 ): NodeSnapshot {
   const identity = nodeIdentityOf(topologyId, row);
   const previousNode = previousTopologies.get(topologyId)?.nodes.find((n) => n.id === identity.id);
   const isSameContainer =
     previousNode?.container?.id === row.facts.id && previousNode.container.state === 'running';
-  const answer =
-    answerWithoutPolling(row.facts, previousNode?.answer, now) ??
-    (isSameContainer ? previousNode.answer : { kind: 'pending' });
-  return { ...identity, container: row.facts, answer };
+  const pollResult =
+    pollResultFromContainer(row.facts, previousNode?.pollResult, now) ??
+    (isSameContainer ? previousNode.pollResult : { kind: 'pending' });
+  return { ...identity, container: row.facts, pollResult };
 }
 
-const nodeIdentityOf = (topologyId: string, { labels }: LabeledRow) => ({
+const nodeIdentityOf = (topologyId: string, { nodeLabels: labels }: LabeledContainerRow) => ({
   id: `${topologyId}/${labels.node}`,
   name: labels.node,
-  intended: labels.role,
+  intendedRole: labels.role,
   shard: labels.shard,
   index: labels.index,
   port: labels.port,
@@ -220,7 +232,7 @@ const nodeIdentityOf = (topologyId: string, { labels }: LabeledRow) => ({
 
 export interface LabeledNode {
   readonly facts: Pick<ContainerFacts, 'id' | 'name'>;
-  readonly labels: NodeLabels;
+  readonly nodeLabels: NodeLabels;
 }
 
 /**
@@ -231,8 +243,8 @@ export function splitByMembership<T extends LabeledNode>(
   topologyRows: readonly T[],
   joinedContainerIds: ReadonlySet<string>,
 ): { members: T[]; joining: T[] } {
-  const sorted = [...topologyRows].sort((a, b) => a.labels.index - b.labels.index);
-  const isMember = ({ labels, facts }: T) =>
+  const sorted = [...topologyRows].sort((a, b) => a.nodeLabels.index - b.nodeLabels.index);
+  const isMember = ({ nodeLabels: labels, facts }: T) =>
     labels.addition === undefined || joinedContainerIds.has(facts.id);
   return { members: sorted.filter(isMember), joining: sorted.filter((one) => !isMember(one)) };
 }
@@ -243,16 +255,16 @@ export function splitByMembership<T extends LabeledNode>(
  * topology makes it a Sentinel one). Sizes are counted, because removals leave no label.
  */
 export function currentShapeAndSpec(
-  members: readonly Pick<LabeledNode, 'labels'>[],
+  members: readonly Pick<LabeledNode, 'nodeLabels'>[],
   isComplete: boolean,
 ): { shape: TopologyShape | undefined; spec: Spec | undefined } {
   // Not by creation time, which changes when a container is replaced.
-  const sorted = [...members].sort((a, b) => a.labels.index - b.labels.index);
-  const latest = sorted.filter((m) => m.labels.addition !== undefined).at(-1) ?? sorted[0];
-  const labeledSpec = latest?.labels.spec ?? members.find((m) => m.labels.spec)?.labels.spec;
-  const roles = members.map((m) => m.labels.role);
+  const sorted = [...members].sort((a, b) => a.nodeLabels.index - b.nodeLabels.index);
+  const latest = sorted.filter((m) => m.nodeLabels.addition !== undefined).at(-1) ?? sorted[0];
+  const labeledSpec = latest?.nodeLabels.spec ?? members.find((m) => m.nodeLabels.spec)?.nodeLabels.spec;
+  const roles = members.map((m) => m.nodeLabels.role);
   return {
-    shape: latest?.labels.shape,
+    shape: latest?.nodeLabels.shape,
     spec: labeledSpec && isComplete ? withCurrentNodeCounts(labeledSpec, roles) : labeledSpec,
   };
 }
@@ -263,7 +275,7 @@ export function currentShapeAndSpec(
  */
 export function nodesHoldingCompletionMarker<T extends LabeledNode>(rows: readonly T[]): T[] {
   const firstIndexByTopology = new Map<string, number>();
-  for (const { labels } of rows) {
+  for (const { nodeLabels: labels } of rows) {
     if (labels.addition !== undefined) continue;
     firstIndexByTopology.set(
       labels.topology,
@@ -271,7 +283,7 @@ export function nodesHoldingCompletionMarker<T extends LabeledNode>(rows: readon
     );
   }
   return rows.filter(
-    ({ labels }) =>
+    ({ nodeLabels: labels }) =>
       labels.addition !== undefined || labels.index === firstIndexByTopology.get(labels.topology),
   );
 }

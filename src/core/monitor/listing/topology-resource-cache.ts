@@ -1,10 +1,10 @@
 import {
-  type ContainerRow,
+  type ContainerSummary,
   findSharedNetworkContainer,
   isAttachedToReplacedNetwork,
 } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
-import { listTopologyNetworks, type NetworkRow } from '../../docker/networks/networks';
+import { listTopologyNetworks, type NetworkSummary } from '../../docker/networks/networks';
 import { listTopologyVolumes } from '../../docker/volumes/volumes';
 import type { MissingTopologyParts } from '../../model/snapshot';
 import { sharesNetworkNamespace } from '../../model/spec';
@@ -20,7 +20,7 @@ const VOLUME_REMOVAL_DELAY_MS = 1000;
 /** A network newer than this may belong to a topology whose containers are about to be created, ms. */
 const NEW_NETWORK_GRACE_MS = 60_000;
 
-type ContainerRows = readonly ContainerRow[];
+type ContainerRows = readonly ContainerSummary[];
 
 const NO_RESOURCES: TopologyResources = { networks: [], volumes: [] };
 
@@ -53,7 +53,7 @@ export class TopologyResourceCache {
    */
   async findMissingResources(engine: Engine, rows: ContainerRows): Promise<Map<string, MissingResources>> {
     const allMachinesRespond =
-      engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
+      engine.unreachableMachines.length === 0 && !rows.some(({ facts }) => facts.isMachineUnreachable);
     const findMissing = () => {
       const missing = findMissingResources(rows, this.#resources, allMachinesRespond);
       for (const id of this.creatingIds) missing.delete(id);
@@ -74,7 +74,7 @@ export class TopologyResourceCache {
 
   /** The labels of the networks and volumes whose topologies have no containers. */
   #labelsWithoutContainers(rows: ContainerRows): TopologyLabels[] {
-    const idsWithContainers = new Set(rows.map((r) => r.labels?.topology));
+    const idsWithContainers = new Set(rows.map((r) => r.nodeLabels?.topology));
     const oldNetworks = this.#resources.networks.filter(
       (n) => this.now() - n.createdAt > NEW_NETWORK_GRACE_MS,
     );
@@ -105,7 +105,7 @@ export class TopologyResourceCache {
 
 /** The networks and volumes that topologies have on an engine. */
 export interface TopologyResources {
-  readonly networks: readonly NetworkRow[];
+  readonly networks: readonly NetworkSummary[];
   readonly volumes: readonly VolumeRow[];
 }
 
@@ -131,30 +131,36 @@ export function findMissingResources(
   allMachinesRespond: boolean,
 ): Map<string, MissingResources> {
   const volumes = resources.volumes.flatMap((row) => readNodeVolume(row) ?? []);
-  const ids = new Set([...volumes, ...rows.flatMap(({ labels }) => labels ?? [])].map((one) => one.topology));
+  const ids = new Set(
+    [...volumes, ...rows.flatMap(({ nodeLabels: labels }) => labels ?? [])].map((one) => one.topology),
+  );
   const missingById = new Map<string, MissingResources>();
   for (const id of ids) {
-    const nodes = rows.filter(({ labels }) => labels?.topology === id);
+    const nodes = rows.filter(({ nodeLabels: labels }) => labels?.topology === id);
     const networkHolder = findSharedNetworkContainer(rows, id);
     const network = resources.networks.find(({ labels }) => labels[LABEL.topology] === id);
-    const networkSharingNodes = nodes.filter(({ labels }) => sharesNetworkNamespace(labels?.spec));
+    const networkSharingNodes = nodes.filter(({ nodeLabels: labels }) =>
+      sharesNetworkNamespace(labels?.spec),
+    );
     const missing = {
       volumes: volumes.filter(
-        ({ topology, node }) => topology === id && !nodes.some(({ labels }) => labels?.node === node),
+        ({ topology, node }) =>
+          topology === id && !nodes.some(({ nodeLabels: labels }) => labels?.node === node),
       ),
-      network: allMachinesRespond && lacksNetwork(networkHolder ? [networkHolder] : nodes, network),
-      holder: networkSharingNodes.some(
+      isNetworkMissing: allMachinesRespond && lacksNetwork(networkHolder ? [networkHolder] : nodes, network),
+      isNetworkHolderMissing: networkSharingNodes.some(
         ({ networkContainerId }) =>
           !networkHolder ||
           (networkContainerId !== undefined && networkContainerId !== networkHolder.facts.id),
       ),
     };
-    if (missing.volumes.length > 0 || missing.network || missing.holder) missingById.set(id, missing);
+    if (missing.volumes.length > 0 || missing.isNetworkMissing || missing.isNetworkHolderMissing)
+      missingById.set(id, missing);
   }
   return missingById;
 }
 
-function lacksNetwork(containers: ContainerRows, network: NetworkRow | undefined): boolean {
+function lacksNetwork(containers: ContainerRows, network: NetworkSummary | undefined): boolean {
   if (containers.some(({ addresses }) => addresses.length > 0)) return false;
   return !network || containers.some(({ facts }) => isAttachedToReplacedNetwork(facts, network));
 }

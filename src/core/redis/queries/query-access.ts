@@ -36,7 +36,7 @@ export function parseAuthRulesWithFingerprints(aclLines: readonly string[]): Ser
       .filter((rule) => rule.startsWith('#'))
       .map((rule) => ({ user, fingerprint: fingerprintOfHash(rule.slice(1)) }));
   });
-  return { ...parseServerAuthRules(aclLines), passwords };
+  return { ...parseServerAuthRules(aclLines), passwordFingerprints: passwords };
 }
 
 const DATA_COMMANDS = [
@@ -86,7 +86,7 @@ export async function queryDeniedCommands(
   const users = (parseServerAuthRules(restrictedAclLines).users ?? []).slice(0, MAX_USERS_CHECKED);
   const server = { product: 'redis', version } as const;
   if (serverSupports(server, 'acl') && serverLacks(server, 'aclDryRun') && users.length > 0) {
-    const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
+    const [commandEntries] = await connection.runAllSettled([commandInfoCommand(commands)]);
     if (!Array.isArray(commandEntries)) return undefined;
     return users.map((user) => {
       const rules = acl.map((line) => line.split(' ')).find(([, name]) => name === user) ?? [];
@@ -108,7 +108,7 @@ export async function queryDeniedCommands(
   }
   const deniedByUser = await Promise.all(
     users.map(async (user) => {
-      const replies = await connection.batch(
+      const replies = await connection.runAllSettled(
         commands.map((command) => [
           'ACL',
           'DRYRUN',
@@ -132,7 +132,7 @@ export async function queryDisabledFailoverCommands(
   connection: NodeConnection,
 ): Promise<string[] | undefined> {
   const commands = [...SENTINEL_TO_DATA_NODE_COMMANDS, ...REPLICA_TO_MASTER_COMMANDS];
-  const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
+  const [commandEntries] = await connection.runAllSettled([commandInfoCommand(commands)]);
   return Array.isArray(commandEntries) ? commands.filter((_, i) => commandEntries[i] === null) : undefined;
 }
 
@@ -150,8 +150,8 @@ export async function areWritesPaused(
   key: string,
 ): Promise<boolean | 'unknown'> {
   using probeConnection = new NodeConnection(target);
-  await probeConnection.batch([['PING']]);
-  const reply = probeConnection.batch([['PFCOUNT', key]], 10_000);
+  await probeConnection.runAllSettled([['PING']]);
+  const reply = probeConnection.runAllSettled([['PFCOUNT', key]], 10_000);
   const isReplyHeldBack = (): Promise<boolean> =>
     Promise.race([reply.then(() => false), sleep(PAUSE_PROBE_TIMEOUT_MS, true, { ref: false })]);
   if (!(await isReplyHeldBack())) {
@@ -161,6 +161,6 @@ export async function areWritesPaused(
       : false;
   }
   // A server that is merely slow answers in order.
-  await sharedConnection.batch([['PING']]);
+  await sharedConnection.runAllSettled([['PING']]);
   return await isReplyHeldBack();
 }

@@ -1,7 +1,7 @@
 import { serverLacks } from '../../model/images/server-capabilities';
 import type { AccessEvidence } from '../../model/observed/evidence/access';
 import type { ServerAuthRules } from '../../model/observed/evidence/auth-rules';
-import type { SlotKeys } from '../../model/observed/evidence/cluster';
+import type { SlotKeyCount } from '../../model/observed/evidence/cluster';
 import type {
   ConfigEvidence,
   DataNodeEvidence,
@@ -45,11 +45,11 @@ async function queryAccessEvidence(
   const isRestricted = deniedCommands?.some(({ commands }) => commands.length > 0);
   const needsSentinelUsers = isRestricted && info.get('cluster_enabled') !== '1';
   return {
-    access: acl && parseAuthRulesWithFingerprints(acl),
+    authRules: acl && parseAuthRulesWithFingerprints(acl),
     deniedCommands,
     sentinelUsers: needsSentinelUsers ? await querySentinelUsers(connection, kind) : undefined,
     aclLog: parseAclLog(replies.aclLog),
-    errors: errorCountsIn(info),
+    errorCounts: errorCountsIn(info),
     isCertificateForServersOnly: await connection.isCertificateForServersOnly(),
   };
 }
@@ -65,7 +65,7 @@ export async function queryDataEvidence(
   connection: NodeConnection,
   now: () => number,
 ): Promise<DataNodeReplies> {
-  const [info, configReply, acl, modules, aclLog, commandStatsReply] = await connection.batch([
+  const [info, configReply, acl, modules, aclLog, commandStatsReply] = await connection.runAllSettled([
     ['INFO'],
     ['CONFIG', 'GET', '*'],
     ['ACL', 'LIST'],
@@ -87,19 +87,19 @@ export async function queryDataEvidence(
     numberField('instantaneous_output_repl_kbps') / Math.max(1, numberField('connected_slaves')),
   );
   return {
-    config: config && toConfigEvidence(config, accessEvidence.access ?? authRulesWithoutAcl(config)),
+    config: config && toConfigEvidence(config, accessEvidence.authRules ?? authRulesWithoutAcl(config)),
     settings: config && pickObservedSettings(config),
     configFile: fields.get('config_file'),
     changedSinceStart: stats && runtimeChangesIn(stats),
-    wrongClients: stats && misdirectedCommandCountsIn(fields, stats),
+    misdirectedCommands: stats && misdirectedCommandCountsIn(fields, stats),
     ...accessEvidence,
     counters: {
       at: now(),
       fullSyncs: numberField('sync_full'),
       offset: numberField('master_repl_offset'),
       replicationId: fields.get('master_replid') ?? '',
-      currentRate: kbps * 1024,
-      machineMemory: numberField('total_system_memory'),
+      currentBytesPerSecond: kbps * 1024,
+      systemMemoryBytes: numberField('total_system_memory'),
     },
     // Modules that are part of the server have an empty path. Before Redis 7.0 there are none, and no path is reported.
     loadedModules: Array.isArray(modules)
@@ -119,7 +119,7 @@ export async function queryDataEvidence(
 function runtimeChangesIn(commandStats: InfoFields): DataNodeEvidence['changedSinceStart'] {
   const counts = parseCommandCounts(commandStats);
   const hasRun = (...commands: string[]) =>
-    ['config', 'config|resetstat', ...commands].some((command) => (counts.get(command)?.done ?? 0) > 0);
+    ['config', 'config|resetstat', ...commands].some((command) => (counts.get(command)?.executed ?? 0) > 0);
   return { settings: hasRun('config|set'), role: hasRun('replicaof', 'slaveof', 'failover') };
 }
 
@@ -130,7 +130,7 @@ export function searchVersionIn(reply: unknown): number | undefined {
 }
 
 function authRulesWithoutAcl(config: ReadonlyMap<string, string>): ServerAuthRules {
-  return { unnamed: config.get('requirepass') ? 'password' : 'open', users: undefined };
+  return { defaultUserAccess: config.get('requirepass') ? 'password' : 'open', users: undefined };
 }
 
 /** The addresses announced to clients and replicas; the cluster bus has its own port. Unset ones are empty or 0. */
@@ -142,13 +142,13 @@ function toConfigEvidence(config: ReadonlyMap<string, string>, access: ServerAut
   const password = setting('masterauth') || setting('primaryauth');
   const bufferLimitMatch = / ?(?:slave|replica) (\d+ \d+ \d+)/.exec(setting('client-output-buffer-limit'));
   return {
-    persistent: setting('save') !== '' || setting('appendonly') === 'yes',
+    hasPersistence: setting('save') !== '' || setting('appendonly') === 'yes',
     dir: setting('dir'),
-    access,
+    authRules: access,
     masterLogin: password
       ? {
           user: setting('masteruser') || setting('primaryuser') || undefined,
-          fingerprint: passwordFingerprint(password),
+          passwordFingerprint: passwordFingerprint(password),
         }
       : undefined,
     minReplicasToWrite: numberSetting('min-replicas-to-write', 'min-slaves-to-write'),
@@ -157,7 +157,7 @@ function toConfigEvidence(config: ReadonlyMap<string, string>, access: ServerAut
     announceIp: setting('cluster-announce-ip'),
     announceHostname: setting('cluster-announce-hostname'),
     announceClientIp: setting('cluster-announce-client-ipv4') || setting('cluster-announce-client-ipv6'),
-    announced: Object.fromEntries(
+    announceSettings: Object.fromEntries(
       [...config].filter(
         ([name, value]) => ANNOUNCE_SETTING_PATTERN.test(name) && !['', '0'].includes(value),
       ),
@@ -167,14 +167,14 @@ function toConfigEvidence(config: ReadonlyMap<string, string>, access: ServerAut
 }
 
 interface SentinelReplies extends AccessEvidence, SentinelEvidence {
-  readonly monitored: readonly MonitoredMasterEvidence[];
+  readonly monitoredMasters: readonly MonitoredMasterEvidence[];
   /** The path of its configuration file in its container; empty if there is none. */
   readonly configFile: string;
 }
 
 /** The masters a sentinel monitors, with their names and timeouts. @throws NoRoute, NoReply, ServerError */
 export async function querySentinelEvidence(connection: NodeConnection): Promise<SentinelReplies> {
-  const [info, masters, acl, aclLog] = await connection.batch([
+  const [info, masters, acl, aclLog] = await connection.runAllSettled([
     ['INFO'],
     ['SENTINEL', 'MASTERS'],
     ['ACL', 'LIST'],
@@ -194,7 +194,7 @@ export async function querySentinelEvidence(connection: NodeConnection): Promise
   });
   const fields = parseInfo(String(info));
   return {
-    monitored,
+    monitoredMasters: monitored,
     ...(await queryAccessEvidence(connection, 'sentinel', fields, { acl, aclLog })),
     configFile: fields.get('config_file') ?? '',
   };
@@ -202,7 +202,7 @@ export async function querySentinelEvidence(connection: NodeConnection): Promise
 
 /** Whether a sentinel resolves host names without announcing them, or refuses to say. @throws NoRoute, NoReply */
 export async function queryMayHideHostnames(connection: NodeConnection): Promise<boolean> {
-  const [reply] = await connection.batch([['SENTINEL', 'CONFIG', 'GET', '*-hostnames']]);
+  const [reply] = await connection.runAllSettled([['SENTINEL', 'CONFIG', 'GET', '*-hostnames']]);
   // Sentinels before 6.2 lack this command, and keep only the address of a name.
   if (reply instanceof ServerError) return !/unknown (sentinel )?subcommand/i.test(reply.message);
   const fields = flatReplyToMap(reply);
@@ -213,7 +213,7 @@ export async function queryMayHideHostnames(connection: NodeConnection): Promise
 export async function querySlotKeyCounts(
   connection: NodeConnection,
   slots: readonly number[],
-): Promise<SlotKeys[]> {
+): Promise<SlotKeyCount[]> {
   if (slots.length === 0) return [];
   const counts = sumSlotKeysOverDatabases(await countSlotKeysByDatabase(connection, slots, timeLimits.reply));
   return slots.flatMap((slot, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
@@ -234,7 +234,7 @@ export async function countSlotKeysByDatabase(
 ): Promise<SlotKeyCountsByDatabase> {
   const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]);
   const runCounts = async (commandBefore: string[], commandsAfter: string[][] = []) => {
-    const replies = await connection.batch([commandBefore, ...commands, ...commandsAfter], timeoutMs);
+    const replies = await connection.runAllSettled([commandBefore, ...commands, ...commandsAfter], timeoutMs);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     return { first: String(replies[0]), counts: replies.slice(1, commands.length + 1).map(Number) };
   };

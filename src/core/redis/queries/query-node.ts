@@ -2,17 +2,17 @@ import { errorMessage, Failure } from '../../model/failure';
 import { parseClusterView } from '../../model/parse/cluster-nodes';
 import { parseInfo, parseReplicationFacts, parseServerFacts } from '../../model/parse/info';
 import { flatRepliesToMaps, flatReplyToMap, parseSentinelView } from '../../model/parse/sentinel';
-import type { NodeAnswer, UnreachableReason } from '../../model/snapshot';
+import type { PollResult, UnreachableReason } from '../../model/snapshot';
 import type { NodeConnection } from '../connection';
-import { NoRoute } from '../dial';
-import { ConnectionLost, isReplyTimeout, NoReply, type RedisReply, ServerError } from '../reply';
+import { NoRouteError } from '../dial';
+import { ConnectionLostError, isReplyTimeout, NoReplyError, type RedisReply, ServerError } from '../reply';
 import { isTlsTrustError } from '../tls';
 import { ClientUsageMeter, type SendCommands } from '../usage-meter';
 
 /** The kind of server, which determines the commands to send. */
 export type ServerKind =
   | { readonly kind: 'data'; readonly cluster: boolean }
-  | { readonly kind: 'sentinel'; readonly masters: readonly string[] }
+  | { readonly kind: 'sentinel'; readonly masterNames: readonly string[] }
   /** Not known yet, so the server is asked first. */
   | { readonly kind: 'unknown' };
 
@@ -39,16 +39,16 @@ export async function queryNode(
   serverKind: ServerKind,
   now: () => number,
   timeoutMs: number,
-): Promise<NodeAnswer> {
+): Promise<PollResult> {
   const startedAt = now();
   const unreachable = (reason: UnreachableReason, cause: string) =>
     ({ kind: 'unreachable', since: startedAt, reason, cause }) as const;
   // A closed connection does not mean that the server is down: sentinels close the connections of a replica they
   // reconfigure. So try once more over a new connection, which a stopped server refuses.
   const send: SendCommands = (commands) =>
-    connection.batch(commands, timeoutMs).catch((error: unknown) => {
-      if (!(error instanceof ConnectionLost) || isTlsTrustError(error)) throw error;
-      return connection.batch(commands, timeoutMs);
+    connection.runAllSettled(commands, timeoutMs).catch((error: unknown) => {
+      if (!(error instanceof ConnectionLostError) || isTlsTrustError(error)) throw error;
+      return connection.runAllSettled(commands, timeoutMs);
     });
   try {
     const kind =
@@ -71,10 +71,10 @@ export async function queryNode(
         kind: 'sentinel',
         ...times,
         server: await meter.measure(poll, send),
-        ...parseSentinelReplies(fields, replies, kind.masters),
+        ...parseSentinelReplies(fields, replies, kind.masterNames),
       };
     }
-    if (server.loading) return unreachable('loading', loadingCause(fields));
+    if (server.isLoading) return unreachable('loading', loadingCause(fields));
     const replication = parseReplicationFacts(fields);
     if (!replication) return unreachable('protocol', 'its reply to INFO names no role');
     connection.dnsStallDetector.observe(replication);
@@ -83,7 +83,7 @@ export async function queryNode(
       typeof nodes === 'string' && typeof clusterInfo === 'string'
         ? parseClusterView(nodes, clusterInfo)
         : undefined;
-    const diskError = server.failedSave === undefined ? {} : await queryDiskError(send);
+    const diskError = server.failedSaveInfoField === undefined ? {} : await queryDiskError(send);
     return {
       kind: 'data',
       ...times,
@@ -93,7 +93,7 @@ export async function queryNode(
       },
       replication,
       cluster,
-      ...(kind.cluster && !cluster && { refused: 'CLUSTER' }),
+      ...(kind.cluster && !cluster && { refusedCommand: 'CLUSTER' }),
     };
   } catch (error) {
     return {
@@ -125,7 +125,7 @@ async function detectServerKind(
   const masters = await connection.run(['SENTINEL', 'MASTERS'], timeoutMs);
   return {
     kind: 'sentinel',
-    masters: flatRepliesToMaps(masters).flatMap((master) => master.get('name') ?? []),
+    masterNames: flatRepliesToMaps(masters).flatMap((master) => master.get('name') ?? []),
   };
 }
 
@@ -137,7 +137,7 @@ function pollCommandsFor(kind: DetectedServerKind): string[][] {
     const info = [['INFO'], ['INFO', 'commandstats']];
     return kind.cluster ? [...info, ['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']] : info;
   }
-  const masterCommands = kind.masters.flatMap((name) =>
+  const masterCommands = kind.masterNames.flatMap((name) =>
     MASTER_SUBCOMMANDS.map((subcommand) => ['SENTINEL', subcommand, name]),
   );
   return [['INFO'], ['SENTINEL', 'MYID'], ...masterCommands];
@@ -164,9 +164,9 @@ function parseSentinelReplies(
   });
   return {
     myId: typeof myId === 'string' ? myId : '',
-    tilt: fields.get('sentinel_tilt') === '1',
-    views,
-    ...(masterReplies.some(isRefusal) && { refused: 'SENTINEL CKQUORUM' as const }),
+    isInTilt: fields.get('sentinel_tilt') === '1',
+    masterViews: views,
+    ...(masterReplies.some(isRefusal) && { refusedCommand: 'SENTINEL CKQUORUM' as const }),
   };
 }
 
@@ -176,12 +176,14 @@ function loadingCause(fields: ReadonlyMap<string, string>): string {
 }
 
 const isUnanswered = (error: unknown): boolean =>
-  error instanceof NoRoute ? error.how === 'unreachable' && !isTlsTrustError(error) : isReplyTimeout(error);
+  error instanceof NoRouteError
+    ? error.failureKind === 'unreachable' && !isTlsTrustError(error)
+    : isReplyTimeout(error);
 
 function unreachableReasonOf(error: unknown): UnreachableReason {
   if (isTlsTrustError(error)) return 'trust';
-  if (error instanceof NoRoute) return error.how === 'refused' ? 'refused' : 'route';
-  if (error instanceof NoReply) return 'timeout';
+  if (error instanceof NoRouteError) return error.failureKind === 'refused' ? 'refused' : 'route';
+  if (error instanceof NoReplyError) return 'timeout';
   if (error instanceof ServerError) {
     if (error.code === 'LOADING' || error.code === 'MASTERDOWN') return 'loading';
     return ['NOAUTH', 'WRONGPASS', 'NOPERM'].includes(error.code) || /password|AUTH/.test(error.message)

@@ -49,8 +49,8 @@ export function misdirectedCommandCountsIn(
     Number(/\d+/.exec(info.get(`errorstat_${code}`) ?? '')?.[0] ?? 0);
   const slotMapCommands = info.get('cluster_enabled') === '1' ? [] : SLOT_MAP_COMMANDS;
   return {
-    cluster: slotMapCommands.reduce((sum, command) => sum + (counts.get(command)?.refused ?? 0), 0),
-    readOnly: errorCount('READONLY'),
+    cluster: slotMapCommands.reduce((sum, command) => sum + (counts.get(command)?.refusedOrFailed ?? 0), 0),
+    writesToReplica: errorCount('READONLY'),
     crossSlot: errorCount('CROSSSLOT'),
   };
 }
@@ -64,7 +64,9 @@ export async function querySentinelUsers(
   kind: 'data' | 'sentinel',
 ): Promise<string[] | undefined> {
   // Every sentinel subscribes to a data node, which may have thousands of other clients.
-  const [list] = await connection.batch([['CLIENT', 'LIST', 'TYPE', kind === 'data' ? 'pubsub' : 'normal']]);
+  const [list] = await connection.runAllSettled([
+    ['CLIENT', 'LIST', 'TYPE', kind === 'data' ? 'pubsub' : 'normal'],
+  ]);
   if (typeof list !== 'string') return undefined;
   const sentinels = parseClientList(list).filter(
     // A sentinel may lack the permission to name its connection, but nobody else publishes to another sentinel.

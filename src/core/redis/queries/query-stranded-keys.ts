@@ -1,6 +1,6 @@
 import { serverSupports } from '../../model/images/server-capabilities';
 import { type ServerVersion, serverVersionOf } from '../../model/images/server-version';
-import type { SlotKeys, StrandedKeys } from '../../model/observed/evidence/cluster';
+import type { KeysOutsideOwnSlots, SlotKeyCount } from '../../model/observed/evidence/cluster';
 import { parseClusterNodes } from '../../model/parse/cluster-nodes';
 import { parseInfo, parseServerFacts } from '../../model/parse/info';
 import { parseAtomicMigrationJobs } from '../../model/parse/slot-jobs';
@@ -13,9 +13,9 @@ import { querySlotKeyCounts } from './query-evidence';
 /** Slots counted per pipeline. Their replies fit into the buffer that a connection has anyway, so no key is evicted. */
 const SLOTS_PER_PIPELINE = 2000;
 
-const NO_STRANDED_KEYS: StrandedKeys = { kind: 'none' };
+const NO_STRANDED_KEYS: KeysOutsideOwnSlots = { kind: 'none' };
 
-const SLOTS_MOVING: StrandedKeys = { kind: 'moving' };
+const SLOTS_MOVING: KeysOutsideOwnSlots = { kind: 'moving' };
 
 const CLUSTER_NODES = ['CLUSTER', 'NODES'];
 
@@ -30,10 +30,10 @@ const SLOT_STATS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', String(SLOT_COUN
  * not depend on the number of keys.
  * @throws NoRoute, NoReply
  */
-export async function queryStrandedKeys(connection: NodeConnection): Promise<StrandedKeys> {
+export async function queryStrandedKeys(connection: NodeConnection): Promise<KeysOutsideOwnSlots> {
   try {
     const server = parseServerFacts(parseInfo(String(await connection.run(['INFO']))));
-    if (server.keys === 0) return NO_STRANDED_KEYS;
+    if (server.keyCount === 0) return NO_STRANDED_KEYS;
     const version = serverVersionOf(server);
     // Asked alone first: thousands of refusals would bury other entries in the server's statistics.
     await connection.run(countKeysInSlotCommand(0));
@@ -56,9 +56,9 @@ function throwIfError(reply: RedisReply | Error): RedisReply {
 
 const countKeysInSlotCommand = (slot: number): string[] => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)];
 
-const totalKeysIn = (keyspace: unknown): number => parseServerFacts(parseInfo(String(keyspace))).keys;
+const totalKeysIn = (keyspace: unknown): number => parseServerFacts(parseInfo(String(keyspace))).keyCount;
 
-const sumKeys = (counts: readonly SlotKeys[]): number => counts.reduce((sum, { keys }) => sum + keys, 0);
+const sumKeys = (counts: readonly SlotKeyCount[]): number => counts.reduce((sum, { keys }) => sum + keys, 0);
 
 function totalKeysInSlotStats(stats: unknown): number {
   let keys = 0;
@@ -81,8 +81,8 @@ function ownedAndImportingSlotsIn(nodes: unknown): {
   };
 }
 
-async function countInBatches(connection: NodeConnection, slots: readonly number[]): Promise<SlotKeys[]> {
-  const counts: SlotKeys[] = [];
+async function countInBatches(connection: NodeConnection, slots: readonly number[]): Promise<SlotKeyCount[]> {
+  const counts: SlotKeyCount[] = [];
   for (let i = 0; i < slots.length; i += SLOTS_PER_PIPELINE)
     counts.push(...(await querySlotKeyCounts(connection, slots.slice(i, i + SLOTS_PER_PIPELINE))));
   return counts;
@@ -90,7 +90,7 @@ async function countInBatches(connection: NodeConnection, slots: readonly number
 
 /** Whether all keys are in the node's own slots. A server runs so short a pipeline without interruption. */
 async function slotStatsCoverAllKeys(connection: NodeConnection): Promise<boolean> {
-  const [keyspace, stats] = await connection.batch([INFO_KEYSPACE, SLOT_STATS]);
+  const [keyspace, stats] = await connection.runAllSettled([INFO_KEYSPACE, SLOT_STATS]);
   return Array.isArray(stats) && totalKeysInSlotStats(stats) === totalKeysIn(keyspace);
 }
 
@@ -100,7 +100,7 @@ async function slotStatsCoverAllKeys(connection: NodeConnection): Promise<boolea
  */
 async function slotCountsCoverAllKeys(connection: NodeConnection): Promise<boolean> {
   const readTotals = async () => {
-    const [nodes, keyspace, persistence] = await connection.runAll([
+    const [nodes, keyspace, persistence] = await connection.runAllOrThrow([
       CLUSTER_NODES,
       INFO_KEYSPACE,
       INFO_PERSISTENCE,
@@ -117,17 +117,17 @@ async function slotCountsCoverAllKeys(connection: NodeConnection): Promise<boole
 async function countKeysInUnownedSlots(
   connection: NodeConnection,
   version: ServerVersion | undefined,
-): Promise<StrandedKeys> {
+): Promise<KeysOutsideOwnSlots> {
   const supportsMigrationJobs = serverSupports(version, 'clusterGetSlotMigrations');
   let slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
-  let stranded: SlotKeys[] | undefined;
+  let stranded: SlotKeyCount[] | undefined;
   // The keys of a moving slot are stranded only between two checks, or one of the checks explains them.
   for (let round = 0; ; round++) {
-    const [nodes, jobs] = await connection.runAll([
+    const [nodes, jobs] = await connection.runAllOrThrow([
       CLUSTER_NODES,
       ...(supportsMigrationJobs ? [['CLUSTER', 'GETSLOTMIGRATIONS']] : []),
     ]);
-    if (parseAtomicMigrationJobs(jobs, 'IMPORT').some(({ how }) => how.state === 'running'))
+    if (parseAtomicMigrationJobs(jobs, 'IMPORT').some(({ status: how }) => how.state === 'running'))
       return SLOTS_MOVING;
     const { owned, importing } = ownedAndImportingSlotsIn(nodes);
     const expectedSlots = new Set([...owned, ...importing]);
@@ -149,7 +149,7 @@ const ACTIVE_MIGRATION_FIELDS = [
  * From 8.4 on, Redis reports no keys for such slots (cluster.c, clusterCanAccessKeysInSlot), but includes them in its
  * total. Inside a transaction, no key is written, expires or is evicted between the two counts.
  */
-async function countHiddenKeys(connection: NodeConnection): Promise<StrandedKeys> {
+async function countHiddenKeys(connection: NodeConnection): Promise<KeysOutsideOwnSlots> {
   const { importing } = ownedAndImportingSlotsIn(await connection.run(CLUSTER_NODES));
   const commands = [
     CLUSTER_NODES,
@@ -158,7 +158,7 @@ async function countHiddenKeys(connection: NodeConnection): Promise<StrandedKeys
     SLOT_STATS,
     ...importing.map(countKeysInSlotCommand),
   ];
-  const replies = (await connection.runAll([['MULTI'], ...commands, ['EXEC']])).at(-1);
+  const replies = (await connection.runAllOrThrow([['MULTI'], ...commands, ['EXEC']])).at(-1);
   const [nodes, info, keyspace, stats, ...importingSlotCounts] = (Array.isArray(replies) ? replies : []).map(
     throwIfError,
   );

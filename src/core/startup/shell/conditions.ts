@@ -45,14 +45,14 @@ export function evaluateDoubleBrackets(
   const pieces = inner.map(({ parts }) => expander.expandPieces(parts));
   const values = pieces.map((one) => toTracedWord(one.flatMap(({ chars }) => chars)));
   const operator = inner.at(-2)?.literalText ?? '';
-  const { state, context, run: simulation } = expander;
+  const { state, context, simulation } = expander;
   let result: MaybeBoolean;
   if (inner.some(({ source }) => source[0]?.char === '~')) result = undefined;
   else if (inner.length === 3 && /^(?:==?|!=)$/.test(operator)) {
     const isSame = matchesShellPattern(values[0]?.chars ?? [], pieces[2] ?? []);
     result = operator === '!=' ? not(isSame) : isSame;
   } else if (inner.length === 1 || (inner.length <= 3 && /^-[a-z]+$/.test(operator)))
-    result = evaluateCondition(values, { name: '[[', args: values, state, context, span, run: simulation });
+    result = evaluateCondition(values, { name: '[[', args: values, state, context, span, simulation });
   else if (operator !== '=~') throw unsupportedSyntaxError('[[', span);
   return outcomeOfStatus(state, isNegated ? not(result) : result);
 }
@@ -89,10 +89,10 @@ function evaluateCondition(words: readonly TracedWord[], call: ShellCommandCall)
 function evaluateFileCondition(
   operator: string,
   word: TracedWord,
-  { state, run: simulation }: ShellCommandCall,
+  { state, simulation }: ShellCommandCall,
 ): MaybeBoolean {
   if (word.value === '') return false;
-  if (state.folder === undefined || word.value.endsWith('/') || word.value.startsWith('/dev/'))
+  if (state.workingDir === undefined || word.value.endsWith('/') || word.value.startsWith('/dev/'))
     return undefined;
   const path = simulation.resolvePath(state, word);
   const kind = simulation.entryKindAt(state, path);

@@ -4,7 +4,12 @@ import { text } from '../../model/text';
 import { type TracedFileContent, toTracedFileContent } from '../content';
 import { sourceSpanOf, type TracedText } from '../traced';
 import { UnknownStartError, unsupportedSyntaxError } from '../unknown';
-import { isFullyKnownWord, isSingleValue, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import {
+  isFullyKnownWord,
+  isSingleValue,
+  unknownTextPlaceholder,
+  unknownWordPlaceholder,
+} from '../unknown-text';
 import { matchesShellPattern } from './conditions';
 import { WordExpander } from './expand';
 import { applyRedirections } from './redirect';
@@ -27,7 +32,7 @@ export const evaluateShellCommand: ShellCommandEvaluator = (command, state, oute
   simulation.budget.spend(1);
   // Which of several commands reads the input is not followed.
   const context =
-    command.kind === 'simple' || !outerContext.input ? outerContext : { ...outerContext, input: undefined };
+    command.kind === 'simple' || !outerContext.stdin ? outerContext : { ...outerContext, stdin: undefined };
   switch (command.kind) {
     case 'simple':
       return applyErrexit(evaluateSimpleCommand(command, state, context, simulation), context, simulation);
@@ -44,21 +49,31 @@ export const evaluateShellCommand: ShellCommandEvaluator = (command, state, oute
     case 'chain':
       return evaluateChain(command, state, context, simulation);
     case 'not': {
-      const { ok, failed } = evaluateShellCommand(command.body, state, asCondition(context), simulation);
-      return { ok: failed, failed: ok };
+      const { stateOnSuccess: ok, stateOnFailure: failed } = evaluateShellCommand(
+        command.body,
+        state,
+        asCondition(context),
+        simulation,
+      );
+      return { stateOnSuccess: failed, stateOnFailure: ok };
     }
     case 'redirected': {
       const redirected = applyRedirections(command.redirections, state, context, simulation);
       return evaluateShellCommand(
         command.body,
         redirected.state,
-        { ...redirected.context, input: undefined },
+        { ...redirected.context, stdin: undefined },
         simulation,
       );
     }
     case 'if': {
-      const { ok, failed } = evaluateShellCommand(command.condition, state, asCondition(context), simulation);
-      return simulation.merger.mergeOutcomes(
+      const { stateOnSuccess: ok, stateOnFailure: failed } = evaluateShellCommand(
+        command.condition,
+        state,
+        asCondition(context),
+        simulation,
+      );
+      return simulation.stateMerger.mergeOutcomes(
         evaluateIfReached(ok, command.body, context, simulation),
         evaluateIfReached(failed, command.otherwise, context, simulation),
       );
@@ -71,7 +86,9 @@ export const evaluateShellCommand: ShellCommandEvaluator = (command, state, oute
       return evaluateCase(command, state, context, simulation);
     case 'function':
       simulation.budget.spend(state.functions.size);
-      return { ok: { ...state, functions: new Map(state.functions).set(command.name, command.body) } };
+      return {
+        stateOnSuccess: { ...state, functions: new Map(state.functions).set(command.name, command.body) },
+      };
   }
 };
 
@@ -94,10 +111,10 @@ function applyErrexit(
   context: ShellContext,
   simulation: ShellSimulation,
 ): ShellCommandOutcome {
-  const { ok, failed } = outcome;
+  const { stateOnSuccess: ok, stateOnFailure: failed } = outcome;
   if (!failed || context.isCondition || failed.exitsOnError === false) return outcome;
-  simulation.recordEarlyExit(context.exit, { failed });
-  return failed.exitsOnError ? { ok } : outcome;
+  simulation.recordEarlyExit(context.shellExit, { stateOnFailure: failed });
+  return failed.exitsOnError ? { stateOnSuccess: ok } : outcome;
 }
 
 function evaluateList(
@@ -107,9 +124,9 @@ function evaluateList(
   simulation: ShellSimulation,
 ): ShellCommandOutcome {
   const nonFinalContext: ShellContext = { ...context, isLastCommand: false };
-  let outcome: ShellCommandOutcome = { ok: state };
+  let outcome: ShellCommandOutcome = { stateOnSuccess: state };
   for (const [i, command] of commands.entries()) {
-    const next = simulation.merger.mergeOkAndFailed(outcome);
+    const next = simulation.stateMerger.mergeOkAndFailed(outcome);
     if (!next) break;
     outcome = evaluateShellCommand(
       command,
@@ -130,14 +147,16 @@ function evaluateChain(
   let outcome = evaluateShellCommand(first, state, asCondition(context), simulation);
   for (const [i, { after, command }] of rest.entries()) {
     const skippedOutcome: ShellCommandOutcome =
-      after === 'ok' ? { failed: outcome.failed } : { ok: outcome.ok };
+      after === 'ok'
+        ? { stateOnFailure: outcome.stateOnFailure }
+        : { stateOnSuccess: outcome.stateOnSuccess };
     const commandOutcome = evaluateIfReached(
-      outcome[after],
+      after === 'ok' ? outcome.stateOnSuccess : outcome.stateOnFailure,
       command,
       i === rest.length - 1 ? context : asCondition(context),
       simulation,
     );
-    outcome = simulation.merger.mergeOutcomes(commandOutcome, skippedOutcome);
+    outcome = simulation.stateMerger.mergeOutcomes(commandOutcome, skippedOutcome);
   }
   return outcome;
 }
@@ -158,18 +177,18 @@ function evaluatePipeline(
   simulation: ShellSimulation,
 ): ShellCommandOutcome {
   const isWrittenByPath = new Map<string, boolean>();
-  let outcome: ShellCommandOutcome = { ok: start };
+  let outcome: ShellCommandOutcome = { stateOnSuccess: start };
   let input: TracedFileContent | undefined;
   let mayHaveFailed = false;
   for (const [i, command] of commands.entries()) {
-    const state = simulation.merger.mergeOkAndFailed(outcome);
+    const state = simulation.stateMerger.mergeOkAndFailed(outcome);
     if (!state) return {};
     const pipe = i < commands.length - 1 ? simulation.openPipe(state, 'pipe') : undefined;
     const firstAccess = simulation.fileAccesses.length;
     const commandContext: ShellContext = {
       ...context,
-      input,
-      output: pipe?.name ?? context.output,
+      stdin: input,
+      stdoutPath: pipe?.name ?? context.stdoutPath,
       isInPipeline: true,
     };
     outcome = evaluateSubshell(command, pipe?.state ?? state, commandContext, simulation);
@@ -189,11 +208,17 @@ function evaluatePipeline(
     if (!pipe) break;
     // A command also fails if the next one stops reading.
     mayHaveFailed = state.mayHavePipefail;
-    const pipedOutput = simulation.merger.mergeOkAndFailed(outcome)?.files.get(pipe.name);
-    input = pipedOutput?.kind === 'text' ? pipedOutput.content : toTracedFileContent(unknownArbitraryText());
+    const pipedOutput = simulation.stateMerger.mergeOkAndFailed(outcome)?.changedFiles.get(pipe.name);
+    input =
+      pipedOutput?.kind === 'text' ? pipedOutput.content : toTracedFileContent(unknownTextPlaceholder());
     outcome = mapOutcomeStates(outcome, (after) => simulation.withFile(after, pipe.name, undefined));
   }
-  return mayHaveFailed ? { ok: outcome.ok, failed: simulation.merger.mergeOkAndFailed(outcome) } : outcome;
+  return mayHaveFailed
+    ? {
+        stateOnSuccess: outcome.stateOnSuccess,
+        stateOnFailure: simulation.stateMerger.mergeOkAndFailed(outcome),
+      }
+    : outcome;
 }
 
 const spanIn = (command: ShellSyntaxNode) => (command.kind === 'simple' ? command.span : undefined);
@@ -216,7 +241,7 @@ function evaluateIteration(
     loop: { break: breakExit, continue: continueExit },
   };
   const outcome = evaluateIfReached(state, body, bodyContext, simulation);
-  return simulation.merger.mergeOutcomes(outcome, continueExit.outcome);
+  return simulation.stateMerger.mergeOutcomes(outcome, continueExit.outcome);
 }
 
 /**
@@ -230,7 +255,7 @@ function iterateToFixpoint(
 ): void {
   let state = iterate(start);
   while (state) {
-    const merged = simulation.merger.mergeStates(state, iterate(state));
+    const merged = simulation.stateMerger.mergeStates(state, iterate(state));
     state = merged === state ? undefined : merged;
   }
 }
@@ -252,15 +277,18 @@ function evaluateWhile(
     );
     // The status of a loop is that of its last iteration.
     simulation.recordEarlyExit(breakExit, {
-      ok: conditionOutcome.failed,
-      failed: mayFail ? conditionOutcome.failed : undefined,
+      stateOnSuccess: conditionOutcome.stateOnFailure,
+      stateOnFailure: mayFail ? conditionOutcome.stateOnFailure : undefined,
     });
-    const outcome = evaluateIteration(body, conditionOutcome.ok, context, simulation, breakExit);
-    mayFail ||= outcome.failed !== undefined;
-    return simulation.merger.mergeOkAndFailed(outcome);
+    const outcome = evaluateIteration(body, conditionOutcome.stateOnSuccess, context, simulation, breakExit);
+    mayFail ||= outcome.stateOnFailure !== undefined;
+    return simulation.stateMerger.mergeOkAndFailed(outcome);
   });
   return mayFail
-    ? { ok: breakExit.outcome.ok, failed: simulation.merger.mergeOkAndFailed(breakExit.outcome) }
+    ? {
+        stateOnSuccess: breakExit.outcome.stateOnSuccess,
+        stateOnFailure: simulation.stateMerger.mergeOkAndFailed(breakExit.outcome),
+      }
     : breakExit.outcome;
 }
 
@@ -274,7 +302,7 @@ function evaluateFor(
   const values = words.flatMap((word) => expander.expandFields(word));
   const span = sourceSpanOf(words[0]?.source ?? []);
   const breakExit: ExitCollector = { outcome: {} };
-  let outcome: ShellCommandOutcome = { ok: expander.state };
+  let outcome: ShellCommandOutcome = { stateOnSuccess: expander.state };
   const iterateWith = (value: TracedText, state: ShellState | undefined): ShellCommandOutcome =>
     evaluateIteration(
       body,
@@ -284,18 +312,19 @@ function evaluateFor(
       breakExit,
     );
   if (values.every(isFullyKnownWord)) {
-    for (const { chars } of values) outcome = iterateWith(chars, simulation.merger.mergeOkAndFailed(outcome));
-    return simulation.merger.mergeOutcomes(outcome, breakExit.outcome);
+    for (const { chars } of values)
+      outcome = iterateWith(chars, simulation.stateMerger.mergeOkAndFailed(outcome));
+    return simulation.stateMerger.mergeOutcomes(outcome, breakExit.outcome);
   }
   const value = values.every(({ chars }) => isSingleValue(chars))
-    ? unknownSingleValue()
-    : unknownArbitraryText();
+    ? unknownWordPlaceholder()
+    : unknownTextPlaceholder();
   iterateToFixpoint(expander.state, simulation, (state) => {
     const iterationOutcome = iterateWith(value, state);
-    outcome = simulation.merger.mergeOutcomes(outcome, iterationOutcome);
-    return simulation.merger.mergeOkAndFailed(iterationOutcome);
+    outcome = simulation.stateMerger.mergeOutcomes(outcome, iterationOutcome);
+    return simulation.stateMerger.mergeOkAndFailed(iterationOutcome);
   });
-  return simulation.merger.mergeOutcomes(outcome, breakExit.outcome);
+  return simulation.stateMerger.mergeOutcomes(outcome, breakExit.outcome);
 }
 
 function evaluateCase(
@@ -313,11 +342,11 @@ function evaluateCase(
     simulation.budget.spend(value.length * patterns.length);
     if (expander.state !== state) throw unsupportedSyntaxError('case', sourceSpanOf(word.source));
     if (results.every((result) => result === false)) continue;
-    outcome = simulation.merger.mergeOutcomes(
+    outcome = simulation.stateMerger.mergeOutcomes(
       outcome,
       evaluateShellCommand(body, state, context, simulation),
     );
     if (results.includes(true)) return outcome;
   }
-  return simulation.merger.mergeOutcomes(outcome, { ok: state });
+  return simulation.stateMerger.mergeOutcomes(outcome, { stateOnSuccess: state });
 }

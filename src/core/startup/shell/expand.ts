@@ -2,13 +2,13 @@
 import { contentChars, contentLength } from '../content';
 import {
   sourceSpanOf,
-  substituteVariable,
   type TracedChar,
   type TracedText,
   type TracedWord,
   toTracedWord,
   toUntracedText,
   tracedTextToString,
+  traceThroughVariable,
 } from '../traced';
 import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
 import {
@@ -16,8 +16,8 @@ import {
   isFullyKnownWord,
   isSingleValue,
   mayBeSeveralValues,
-  unknownArbitraryText,
-  unknownSingleValue,
+  unknownTextPlaceholder,
+  unknownWordPlaceholder,
 } from '../unknown-text';
 import { evaluateInChildProcess, type ShellContext, type ShellSimulation } from './shell-simulation';
 import type { MaybeBoolean, ShellState } from './state';
@@ -37,7 +37,7 @@ export class WordExpander {
   constructor(
     public state: ShellState,
     readonly context: ShellContext,
-    readonly run: ShellSimulation,
+    readonly simulation: ShellSimulation,
   ) {}
 
   /** The arguments for which a word stands. */
@@ -49,12 +49,12 @@ export class WordExpander {
       firstPart.name === '@' &&
       firstPart.isQuoted
     ) {
-      this.run.budget.spend(this.state.args.reduce((sum, { chars }) => sum + chars.length + 1, 0));
+      this.simulation.budget.spend(this.state.args.reduce((sum, { chars }) => sum + chars.length + 1, 0));
       return this.state.args.slice(1);
     }
     const pieces = this.expandPieces(parts);
     if (hasBraceExpansion(pieces) || hasTildeExpansion(pieces))
-      return [toTracedWord(unknownArbitraryText(source))];
+      return [toTracedWord(unknownTextPlaceholder(source))];
     const fields = splitFields(pieces);
     return fields.map((chars) => toTracedWord(chars, sourceSpanOf(fields.length === 1 ? source : chars)));
   }
@@ -62,13 +62,14 @@ export class WordExpander {
   /** A value that is not split, as in an assignment. */
   expandValue(parts: readonly WordPart[]): TracedText {
     const pieces = this.expandPieces(parts);
-    return hasTildeExpansion(pieces) ? unknownArbitraryText() : pieces.flatMap(({ chars }) => chars);
+    return hasTildeExpansion(pieces) ? unknownTextPlaceholder() : pieces.flatMap(({ chars }) => chars);
   }
 
   expandPieces(parts: readonly WordPart[]): ExpandedPiece[] {
     return parts.flatMap((part): ExpandedPiece[] => {
       const pieces = this.#expandPart(part);
-      for (const { chars } of pieces) this.run.budget.spend(1 + chars.length * (chars[0]?.spans.length || 1));
+      for (const { chars } of pieces)
+        this.simulation.budget.spend(1 + chars.length * (chars[0]?.spans.length || 1));
       return pieces;
     });
   }
@@ -77,7 +78,7 @@ export class WordExpander {
     if (part.kind === 'text') return [{ chars: part.chars, kind: part.isQuoted ? 'quoted' : 'bare' }];
     if (part.kind === 'parameter') return this.#expandParameter(part);
     const chars =
-      part.kind === 'output' ? this.#expandCommandSubstitution(part) : unknownSingleValue(part.source);
+      part.kind === 'output' ? this.#expandCommandSubstitution(part) : unknownWordPlaceholder(part.source);
     return [{ chars, kind: part.isQuoted ? 'quoted' : 'split' }];
   }
 
@@ -86,14 +87,14 @@ export class WordExpander {
     const kind = isQuoted ? 'quoted' : 'split';
     const span = sourceSpanOf(source);
     const toPieces = (chars: TracedText): ExpandedPiece[] => [
-      { chars: substituteVariable(chars, source, name), kind },
+      { chars: traceThroughVariable(chars, source, name), kind },
     ];
     const value = this.#lookUpParameter(part);
     if (operator === '' || /[#%]/.test(operator)) {
       if (!value && this.state.mayHaveNounset) throw commandWouldFailError(span);
       if (operator === '') return toPieces(value ?? []);
       this.#expandOperandWithoutEffects(part);
-      return toPieces(isSingleValue(value ?? []) ? unknownSingleValue() : unknownArbitraryText());
+      return toPieces(isSingleValue(value ?? []) ? unknownWordPlaceholder() : unknownTextPlaceholder());
     }
     if (
       value &&
@@ -105,10 +106,10 @@ export class WordExpander {
       const operandValue = this.#expandOperandWithoutEffects(part);
       const chars =
         isSingleValue(value) && isSingleValue(operandValue) && !operator.endsWith('+')
-          ? unknownSingleValue()
-          : unknownArbitraryText();
+          ? unknownWordPlaceholder()
+          : unknownTextPlaceholder();
       if (operator.endsWith('='))
-        this.state = this.run.withVariable(this.state, name, { value: chars }, span);
+        this.state = this.simulation.withVariable(this.state, name, { value: chars }, span);
       return toPieces(chars);
     }
     const isSet = value !== undefined && !(operator.startsWith(':') && tracedTextToString(value) === '');
@@ -119,10 +120,10 @@ export class WordExpander {
     if (operator.endsWith('-'))
       return this.#expandOperand(operand, kind).map((piece) => ({
         ...piece,
-        chars: substituteVariable(piece.chars, source, name),
+        chars: traceThroughVariable(piece.chars, source, name),
       }));
     const chars = this.expandValue(operand);
-    this.state = this.run.withVariable(this.state, name, { value: chars }, span);
+    this.state = this.simulation.withVariable(this.state, name, { value: chars }, span);
     return toPieces(chars);
   }
 
@@ -135,9 +136,9 @@ export class WordExpander {
 
   /** The value of an operand that may or may not be expanded. */
   #expandOperandWithoutEffects({ operand, source }: ParameterExpansion): TracedText {
-    const { variables, files } = this.state;
+    const { variables, changedFiles: files } = this.state;
     const value = this.expandValue(operand);
-    if (this.state.variables !== variables || this.state.files !== files)
+    if (this.state.variables !== variables || this.state.changedFiles !== files)
       throw unsupportedSyntaxError('${', sourceSpanOf(source));
     return value;
   }
@@ -150,17 +151,17 @@ export class WordExpander {
       const mayBeShifted = argsUpToParameter.some(
         (one, i) => mayBeSeveralValues(one.chars) || (!isFullyKnownWord(one) && i + 1 < Number(name)),
       );
-      return mayBeShifted ? unknownArbitraryText() : args[Number(name)]?.chars;
+      return mayBeShifted ? unknownTextPlaceholder() : args[Number(name)]?.chars;
     }
-    if (name === '@' && isQuoted) return unknownArbitraryText();
+    if (name === '@' && isQuoted) return unknownTextPlaceholder();
     if (name === '@' || name === '*')
       return args.slice(1).flatMap(({ chars }, i) => (i > 0 ? toUntracedText(' ').concat(chars) : chars));
     if (name === '#' && args.every(isFullyKnownWord)) return toUntracedText(String(args.length - 1));
-    return /^\w/.test(name) ? this.run.readVariable(this.state, name) : unknownSingleValue();
+    return /^\w/.test(name) ? this.simulation.readVariable(this.state, name) : unknownWordPlaceholder();
   }
 
   #expandCommandSubstitution({ body, source }: WordPart & { kind: 'output' }): TracedText {
-    const { run: simulation } = this;
+    const { simulation } = this;
     const stateBefore = this.state;
     const accessCount = simulation.fileAccesses.length;
     const pipe = simulation.openPipe(stateBefore, 'value');
@@ -171,21 +172,22 @@ export class WordExpander {
     };
     const context: ShellContext = {
       ...this.context,
-      input: undefined,
-      output: pipe.name,
+      stdin: undefined,
+      stdoutPath: pipe.name,
       isCondition: false,
       isLastCommand: false,
       isInPipeline: true,
     };
     const outcome = evaluateInChildProcess(body, startState, context, simulation, pipe.state);
-    const stateAfter = simulation.merger.mergeOkAndFailed(outcome);
+    const stateAfter = simulation.stateMerger.mergeOkAndFailed(outcome);
     if (!stateAfter) throw commandWouldFailError(sourceSpanOf(source));
-    this.lastSubstitutionSucceeds = outcome.ok && outcome.failed ? undefined : outcome.ok !== undefined;
+    this.lastSubstitutionSucceeds =
+      outcome.stateOnSuccess && outcome.stateOnFailure ? undefined : outcome.stateOnSuccess !== undefined;
     const hasWrittenFile = simulation.fileAccesses.slice(accessCount).some(({ isWrite }) => isWrite);
     simulation.budget.spend(simulation.fileAccesses.length - accessCount);
     if (hasWrittenFile) this.state = simulation.withFile(stateAfter, pipe.name, undefined);
-    const pipedOutput = stateAfter.files.get(pipe.name);
-    if (pipedOutput?.kind !== 'text') return unknownArbitraryText(source);
+    const pipedOutput = stateAfter.changedFiles.get(pipe.name);
+    if (pipedOutput?.kind !== 'text') return unknownTextPlaceholder(source);
     simulation.budget.spend(contentLength(pipedOutput.content));
     const chars = contentChars(pipedOutput.content);
     const end = chars.findLastIndex(({ char }) => char !== '\n' && char !== '') + 1;
@@ -214,7 +216,7 @@ export function splitFields(pieces: readonly ExpandedPiece[]): TracedText[] {
   let isGlobPattern = false;
   let hasBracket = false;
   const finishField = (): void => {
-    if (chars) fields.push(isGlobPattern ? unknownArbitraryText(chars) : chars);
+    if (chars) fields.push(isGlobPattern ? unknownTextPlaceholder(chars) : chars);
     chars = undefined;
     isGlobPattern = false;
     hasBracket = false;

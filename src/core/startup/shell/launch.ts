@@ -4,8 +4,8 @@ import { containerBaseName, resolveContainerPath } from '../container';
 import { contentChars, contentLength, type TracedFileContent } from '../content';
 import {
   BITNAMI_SCRIPT_PATTERN,
-  isClientProgram,
-  isServerProgram,
+  isCliExecutable,
+  isServerExecutable,
   type KnownImage,
   OFFICIAL_ENTRY_POINT,
   REDIS_STACK_COMMAND,
@@ -24,7 +24,7 @@ import {
   unsupportedCommandError,
   unsupportedSyntaxError,
 } from '../unknown';
-import { isFullyKnownWord, unknownArbitraryText } from '../unknown-text';
+import { isFullyKnownWord, unknownTextPlaceholder } from '../unknown-text';
 import { parseShellOptions } from './options';
 import { parseShellScript } from './parse';
 import { PROGRAM_HANDLERS, unknownValueLine } from './programs';
@@ -56,7 +56,7 @@ export function evaluateProgram(
   hasExtraFlags = false,
 ): ShellCommandOutcome {
   const [program, ...args] = words;
-  const { run: simulation, context } = outerCall;
+  const { simulation, context } = outerCall;
   const span = outerCall.span ?? program?.spanWithQuotes;
   if (!program || !isFullyKnownWord(program)) throw unsupportedCommandError(span);
   if (context.callDepth >= SCRIPT_LIMITS.maxCallDepth) throw scriptTooComplexError(span);
@@ -69,7 +69,7 @@ export function evaluateProgram(
     span,
     context: { ...context, callDepth: context.callDepth + 1 },
   };
-  if (isServerProgram(name))
+  if (isServerExecutable(name))
     return recordServerLaunch({ startedBy: 'command', words, appendsExtraFlags: hasExtraFlags }, call);
   const { image } = simulation.container;
   const extraFlags = hasExtraFlags
@@ -86,7 +86,7 @@ export function evaluateProgram(
   simulation.hasRunWaitingCommand ||= /^(?:sleep|nc|ping|getent|nslookup|dig)$/.test(name);
   const imageOutcome = image && evaluateImageScript(program, image, call);
   if (imageOutcome) return imageOutcome;
-  if (isClientProgram(name)) return evaluateRedisCli(words, call);
+  if (isCliExecutable(name)) return evaluateRedisCli(words, call);
   if (SYSTEM_PROGRAM_PATTERN.test(program.value)) {
     const dialect = SHELLS.get(name);
     if (dialect) return evaluateShell(dialect, args, call, extraFlags);
@@ -100,11 +100,11 @@ function recordServerLaunch(
   launch: Pick<ServerLaunch, 'startedBy' | 'words' | 'appendsExtraFlags'>,
   call: ShellCommandCall,
 ): ShellCommandOutcome {
-  const { state, context, run: simulation, span } = call;
+  const { state, context, simulation, span } = call;
   if (state.hasStartedServer !== false)
     throw new UnknownStartError(text('it may start several servers'), span);
   if (context.isInPipeline) throw unsupportedSyntaxError('|', span);
-  simulation.servers.push({
+  simulation.serverLaunches.push({
     ...launch,
     environment: exportedVariables(state),
     state,
@@ -112,7 +112,7 @@ function recordServerLaunch(
   });
   return outcomeWithOutput(
     { ...call, state: { ...state, hasStartedServer: true } },
-    unknownArbitraryText(),
+    unknownTextPlaceholder(),
     undefined,
   );
 }
@@ -129,7 +129,7 @@ const READ_ONLY_CLI_COMMANDS =
  * settings.
  */
 function evaluateRedisCli(words: readonly TracedWord[], call: ShellCommandCall): ShellCommandOutcome {
-  const { args, context, run: simulation, span } = call;
+  const { args, context, simulation, span } = call;
   let index = 0;
   for (let option = args[0]?.value ?? ''; ; option = args[index]?.value ?? '') {
     if (!CLI_OPTIONS_WITH_VALUE.test(option) && !CLI_FLAGS.test(option)) break;
@@ -144,10 +144,10 @@ function evaluateRedisCli(words: readonly TracedWord[], call: ShellCommandCall):
     throw unsupportedSyntaxError(call.name, span);
   simulation.clusterCreators.push({
     words,
-    input: context.input?.[0]?.text,
+    stdin: context.stdin?.[0]?.text,
     isAfterWait: simulation.hasRunWaitingCommand,
   });
-  return outcomeWithOutput(call, unknownArbitraryText(), simulation.doesClusterCreationSucceed);
+  return outcomeWithOutput(call, unknownTextPlaceholder(), simulation.doesClusterCreationSucceed);
 }
 
 /** Undefined unless the program is one of the image's own scripts. */
@@ -156,11 +156,12 @@ function evaluateImageScript(
   image: KnownImage,
   call: ShellCommandCall,
 ): ShellCommandOutcome | undefined {
-  const { args, state, run: simulation } = call;
+  const { args, state, simulation } = call;
   const path = program.value.includes('/')
     ? simulation.resolvePath(state, program)
     : `/usr/local/bin/${program.value}`;
-  const isStockScript = (script: string) => path === script && !simulation.container.isReplaced(path);
+  const isStockScript = (script: string) =>
+    path === script && !simulation.container.isImageFileReplaced(path);
   const imageLaunch = { startedBy: 'image', words: [program, ...args], appendsExtraFlags: true } as const;
   if (image.family === 'official') {
     if (!isStockScript(OFFICIAL_ENTRY_POINT)) return undefined;
@@ -172,7 +173,9 @@ function evaluateImageScript(
     return isStockScript(REDIS_STACK_COMMAND)
       ? recordServerLaunch(imageLaunch, { ...call, context: { ...call.context, isBehindShell: true } })
       : undefined;
-  const name = simulation.container.isReplaced(path) ? undefined : BITNAMI_SCRIPT_PATTERN.exec(path)?.[1];
+  const name = simulation.container.isImageFileReplaced(path)
+    ? undefined
+    : BITNAMI_SCRIPT_PATTERN.exec(path)?.[1];
   if (name === 'entrypoint') {
     // It writes the configuration only if its arguments mention the script that starts the server.
     const requiredSubstrings = image.kind === 'sentinel' ? ['/opt/bitnami/', '/run.sh'] : ['/run.sh'];
@@ -215,7 +218,7 @@ const setprivHandler = createWrapperHandler((args) => {
 });
 
 const envHandler: ShellCommandHandler = (call) => {
-  const { args, run: simulation, span } = call;
+  const { args, simulation, span } = call;
   let { state } = call;
   let index = 0;
   for (let word = args[0]; word && /^[a-z_]\w*=/i.test(word.value); word = args[++index]) {
@@ -247,7 +250,7 @@ function evaluateShell(
   call: ShellCommandCall,
   extraFlags?: TracedText,
 ): ShellCommandOutcome {
-  const { state, context, run: simulation, span } = call;
+  const { state, context, simulation, span } = call;
   const environment = exportedVariables(state);
   const controlVariable = ['BASH_ENV', 'CDPATH', 'POSIXLY_CORRECT', 'SHELLOPTS'].find((name) =>
     environment.has(name),
@@ -260,14 +263,14 @@ function evaluateShell(
   const { hasCommandFlag } = options;
   const chars = hasCommandFlag ? source.chars : readScriptText(simulation.resolvePath(state, source), call);
   const hasFlags = tracedTextToString(extraFlags ?? []).trim() !== '';
-  const unknownArg = { ...toUntracedWord('?'), chars: unknownArbitraryText() };
+  const unknownArg = { ...toUntracedWord('?'), chars: unknownTextPlaceholder() };
   const positionalArgs = hasFlags ? [unknownArg, unknownArg] : rest.length > 0 ? rest : [unknownArg];
   simulation.budget.spend(chars.length);
   const body = parseShellScript(chars, dialect);
   const scriptContext: ShellContext = {
     ...context,
     dialect,
-    input: undefined,
+    stdin: undefined,
     isCondition: false,
     isLastCommand: hasCommandFlag,
   };
@@ -280,10 +283,7 @@ function evaluateShell(
   );
 }
 
-function readScriptContent(
-  path: string,
-  { state, run: simulation, span }: ShellCommandCall,
-): TracedFileContent {
+function readScriptContent(path: string, { state, simulation, span }: ShellCommandCall): TracedFileContent {
   const file = simulation.fileState(state, path);
   if (file.kind !== 'text')
     throw new UnknownStartError(text('it runs a script that cannot be read'), span, {
@@ -299,7 +299,7 @@ const readScriptText = (path: string, call: ShellCommandCall): TracedText =>
 
 /** A script that is called by its name. Its first line says which shell runs it. */
 function evaluateScript(program: TracedWord, call: ShellCommandCall): ShellCommandOutcome {
-  const { args, state, run: simulation, span } = call;
+  const { args, state, simulation, span } = call;
   const isPath = program.value.includes('/');
 
   const path = isPath
@@ -336,7 +336,7 @@ function evaluateScript(program: TracedWord, call: ShellCommandCall): ShellComma
 
 /** `.` and bash's `source`, with a path and without arguments. */
 export function sourceBuiltin(call: ShellCommandCall): ShellCommandOutcome {
-  const { name, args, state, context, run: simulation, span } = call;
+  const { name, args, state, context, simulation, span } = call;
   const [file] = args;
   if (!file?.value.includes('/') || args.length > 1 || (name === 'source' && context.dialect !== 'bash'))
     throw unsupportedSyntaxError(name, span);

@@ -31,7 +31,7 @@ export function parseShellScript(source: TracedText, dialect: ScriptDialect): Sh
   const chars = withoutEmptyValuePlaceholders(source);
   if (chars.length > SCRIPT_LIMITS.script) throw scriptTooComplexError(chars[0]?.spans[0]);
   // A variable that Compose would fill in counts as one value, as it does outside a script.
-  if (chars.some(({ isUnknown, unset }) => isUnknown && !unset))
+  if (chars.some(({ isUnknown, unsetVariableName: unset }) => isUnknown && !unset))
     throw new UnknownStartError(text('a part of the script is known only when it runs'), sourceSpanOf(chars));
   const invalidChar = chars.find(({ char }) => char === '\r' || char === '\0');
   if (invalidChar)

@@ -1,17 +1,22 @@
 /** The output of echo, printf and envsubst. */
 import { type TracedFileContent, TracedLine, toTracedFileContent } from '../content';
 import {
-  substituteVariable,
   type TracedChar,
   type TracedText,
   type TracedWord,
   toUntracedText,
   tracedTextToString,
+  traceThroughVariable,
   unescapedChar,
   withoutEmptyValuePlaceholders,
 } from '../traced';
 import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
-import { hasUnknownChars, isFullyKnownWord, mayBeSeveralValues, unknownArbitraryText } from '../unknown-text';
+import {
+  hasUnknownChars,
+  isFullyKnownWord,
+  mayBeSeveralValues,
+  unknownTextPlaceholder,
+} from '../unknown-text';
 import { outcomeWithOutput, type ShellCommandCall, type ShellCommandHandler } from './shell-simulation';
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
@@ -44,7 +49,7 @@ export const echoBuiltin: ShellCommandHandler = (call) => {
       ? !option.includes('E')
       : /^(?:-n)?$/.test(option) && !tracedTextToString(line).includes('\\');
   const output = isPortable && !isOption(words[0]) && (option.includes('e') ? replaceEscapes(line) : line);
-  if (!output) return outcomeWithOutput(call, unknownArbitraryText(line), true);
+  if (!output) return outcomeWithOutput(call, unknownTextPlaceholder(line), true);
   const newline: TracedChar = { char: '\n', spans: [], printedBy: span && { span, isCommand: true } };
   return outcomeWithOutput(call, option.includes('n') ? output : output.concat(newline), true);
 };
@@ -57,7 +62,7 @@ export const printfBuiltin: ShellCommandHandler = (call) => {
   const output = values.some(({ chars }) => mayBeSeveralValues(chars))
     ? undefined
     : applyFormat(format, values, call);
-  return outcomeWithOutput(call, output ?? unknownArbitraryText(format.chars), true);
+  return outcomeWithOutput(call, output ?? unknownTextPlaceholder(format.chars), true);
 };
 
 /**
@@ -67,7 +72,7 @@ export const printfBuiltin: ShellCommandHandler = (call) => {
 function applyFormat(
   format: TracedWord,
   values: readonly TracedWord[],
-  { run: simulation, span }: ShellCommandCall,
+  { simulation, span }: ShellCommandCall,
 ): TracedText | undefined {
   const chars = replaceEscapes(format.chars);
   if (!chars) return undefined;
@@ -102,7 +107,7 @@ const VARIABLE_REFERENCE = /\$(?:([a-z_]\w*)|\{([a-z_]\w*)\})/gi;
 
 /** GNU's envsubst, which sees only exported variables. Its argument names those to replace. */
 export const envsubstHandler: ShellCommandHandler = (call) => {
-  const { args, state, context, run: simulation, span } = call;
+  const { args, state, context, simulation, span } = call;
   const [shellFormat] = args;
   if (
     args.length > 1 ||
@@ -121,7 +126,7 @@ export const envsubstHandler: ShellCommandHandler = (call) => {
     simulation.budget.spend(1);
     if (!line.text.includes('$')) return [line];
     const chars = withoutEmptyValuePlaceholders(line.chars);
-    if (hasUnknownChars(chars)) return [TracedLine.of(unknownArbitraryText(chars))];
+    if (hasUnknownChars(chars)) return [TracedLine.of(unknownTextPlaceholder(chars))];
     const parts: TracedText[] = [];
     let copiedUntil = 0;
     for (const { 0: reference, 1: bare, 2: braced = '', index } of line.text.matchAll(VARIABLE_REFERENCE)) {
@@ -131,7 +136,7 @@ export const envsubstHandler: ShellCommandHandler = (call) => {
       simulation.budget.spend(value.length * (value[0]?.spans.length || 1));
       parts.push(
         chars.slice(copiedUntil, index),
-        substituteVariable(value, chars.slice(index, index + reference.length), name),
+        traceThroughVariable(value, chars.slice(index, index + reference.length), name),
       );
       copiedUntil = index + reference.length;
     }
@@ -139,10 +144,10 @@ export const envsubstHandler: ShellCommandHandler = (call) => {
     return toTracedFileContent(parts.flat().concat(chars.slice(copiedUntil)));
   };
   return {
-    ok: simulation.appendOutput(
+    stateOnSuccess: simulation.appendOutput(
       state,
-      context.output,
-      (context.input ?? toTracedFileContent(unknownArbitraryText())).flatMap(substituteLine),
+      context.stdoutPath,
+      (context.stdin ?? toTracedFileContent(unknownTextPlaceholder())).flatMap(substituteLine),
     ),
   };
 };

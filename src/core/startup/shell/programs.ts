@@ -9,7 +9,12 @@ import {
 } from '../content';
 import { type TracedText, type TracedWord, toUntracedText } from '../traced';
 import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
-import { isFullyKnownWord, isSingleValue, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import {
+  isFullyKnownWord,
+  isSingleValue,
+  unknownTextPlaceholder,
+  unknownWordPlaceholder,
+} from '../unknown-text';
 import { type ParsedProgramOptions, parseProgramOptions } from './options';
 import { envsubstHandler } from './printing';
 import { sedHandler } from './sed';
@@ -27,20 +32,21 @@ function requireOptions(
 }
 
 const stdinOf = ({ context }: ShellCommandCall): TracedFileContent =>
-  context.input ?? toTracedFileContent(unknownArbitraryText());
+  context.stdin ?? toTracedFileContent(unknownTextPlaceholder());
 
 /** A line with a value that only the running container knows. */
-export const unknownValueLine = (): TracedText => unknownSingleValue().concat(toUntracedText('\n'));
+export const unknownValueLine = (): TracedText => unknownWordPlaceholder().concat(toUntracedText('\n'));
 
 const catHandler: ShellCommandHandler = (call) => {
-  const { state, context, run: simulation, span } = call;
+  const { state, context, simulation, span } = call;
   const { operands } = requireOptions(call, '');
-  if (operands.length === 0) return { ok: simulation.appendOutput(state, context.output, stdinOf(call)) };
+  if (operands.length === 0)
+    return { stateOnSuccess: simulation.appendOutput(state, context.stdoutPath, stdinOf(call)) };
   const paths = operands.map((word) => simulation.resolvePath(state, word));
-  if (paths.some((path) => path === context.output)) throw unsupportedSyntaxError('cat', span);
+  if (paths.some((path) => path === context.stdoutPath)) throw unsupportedSyntaxError('cat', span);
   const hasUnknownFile = paths.some((path) => simulation.fileState(state, path).kind === 'unseen');
   // As in `$(cat /run/secrets/password)`.
-  if (hasUnknownFile && operands.length === 1 && context.output?.startsWith('value:'))
+  if (hasUnknownFile && operands.length === 1 && context.stdoutPath?.startsWith('value:'))
     return outcomeWithOutput(call, unknownValueLine(), undefined);
   let content: TracedFileContent = [];
   for (const word of operands) {
@@ -48,13 +54,13 @@ const catHandler: ShellCommandHandler = (call) => {
     simulation.budget.spend(content.length + (content.at(-1)?.text.length ?? 0));
   }
   return outcomeOfStatus(
-    simulation.appendOutput(state, context.output, content),
+    simulation.appendOutput(state, context.stdoutPath, content),
     hasUnknownFile ? undefined : true,
   );
 };
 
 const teeHandler: ShellCommandHandler = (call) => {
-  const { context, run: simulation } = call;
+  const { context, simulation } = call;
   const { flags, operands } = requireOptions(call, 'a');
   const [word] = operands;
   if (!word || operands.length > 1) throw unsupportedSyntaxError('tee', call.span);
@@ -64,9 +70,9 @@ const teeHandler: ShellCommandHandler = (call) => {
   const existingContent = flags === '' || kind === 'absent' ? [] : simulation.readFile(call.state, word);
   const stateWithOpenFile = simulation.writeFile(call, path, { kind: 'text', content: existingContent });
   return {
-    ok: simulation.appendOutput(
+    stateOnSuccess: simulation.appendOutput(
       simulation.appendOutput(stateWithOpenFile, path, stdinOf(call)),
-      context.output,
+      context.stdoutPath,
       stdinOf(call),
     ),
   };
@@ -74,7 +80,7 @@ const teeHandler: ShellCommandHandler = (call) => {
 
 /** `cp` and `mv`, for one file. */
 const copyOrMoveHandler: ShellCommandHandler = (call) => {
-  const { name, state, run: simulation, span } = call;
+  const { name, state, simulation, span } = call;
   const { flags, operands } = requireOptions(call, name === 'cp' ? 'fnp' : 'f');
   const [from, to] = operands;
   if (!from || !to || operands.length > 2) throw unsupportedSyntaxError(name, span);
@@ -105,15 +111,16 @@ const copyOrMoveHandler: ShellCommandHandler = (call) => {
 function copyTargetOf(
   source: string,
   to: TracedWord,
-  { name, state, run: simulation, span }: ShellCommandCall,
+  { name, state, simulation, span }: ShellCommandCall,
 ): string {
   const path = simulation.resolvePath(state, to);
-  const isNamedAsFolder = to.value.endsWith('/') || path === state.folder;
-  const isNamedAsFile = !isNamedAsFolder && /\.(?:conf|acl|tmp|sh)$/.test(path) && !state.files.has(path);
+  const isNamedAsFolder = to.value.endsWith('/') || path === state.workingDir;
+  const isNamedAsFile =
+    !isNamedAsFolder && /\.(?:conf|acl|tmp|sh)$/.test(path) && !state.changedFiles.has(path);
   const kind = isNamedAsFile ? 'text' : simulation.entryKindAt(state, path);
   if (kind === 'folder' || (isNamedAsFolder && kind === 'unseen'))
     return resolveContainerPath(path, containerBaseName(source));
-  if (isNamedAsFolder || (kind === 'unseen' && !state.files.has(path)))
+  if (isNamedAsFolder || (kind === 'unseen' && !state.changedFiles.has(path)))
     throw unsupportedSyntaxError(name, span);
   return path;
 }
@@ -122,9 +129,9 @@ const rmHandler: ShellCommandHandler = (call) => {
   const { flags, operands } = requireOptions(call, 'f');
   let { state } = call;
   for (const word of operands) {
-    const path = call.run.resolvePath(state, word);
-    if (call.run.entryKindAt(state, path) === 'folder') throw commandWouldFailError(call.span);
-    state = call.run.writeFile({ ...call, state }, path, { kind: 'absent' }, 'replace');
+    const path = call.simulation.resolvePath(state, word);
+    if (call.simulation.entryKindAt(state, path) === 'folder') throw commandWouldFailError(call.span);
+    state = call.simulation.writeFile({ ...call, state }, path, { kind: 'absent' }, 'replace');
   }
   return outcomeOfStatus(state, flags !== '' || undefined);
 };
@@ -132,15 +139,15 @@ const rmHandler: ShellCommandHandler = (call) => {
 const touchHandler: ShellCommandHandler = (call) => {
   let { state } = call;
   for (const word of requireOptions(call, '').operands) {
-    const path = call.run.resolvePath(state, word);
-    if (call.run.entryKindAt(state, path) === 'absent')
-      state = call.run.writeFile({ ...call, state }, path, { kind: 'text', content: [] });
+    const path = call.simulation.resolvePath(state, word);
+    if (call.simulation.entryKindAt(state, path) === 'absent')
+      state = call.simulation.writeFile({ ...call, state }, path, { kind: 'text', content: [] });
   }
   return outcomeOfStatus(state, undefined);
 };
 
 const mkdirHandler: ShellCommandHandler = (call) => {
-  const { run: simulation } = call;
+  const { simulation } = call;
   const { flags, operands } = requireOptions(call, 'p', 'm');
   let { state } = call;
   for (const word of operands) {
@@ -171,7 +178,7 @@ const printUnknownValue: ShellCommandHandler = (call) =>
 
 /** Like {@link printUnknownValue}, but its output may be anything. */
 const printUnknownText: ShellCommandHandler = (call) =>
-  outcomeWithOutput(call, unknownArbitraryText(), undefined);
+  outcomeWithOutput(call, unknownTextPlaceholder(), undefined);
 
 const restrictArgs =
   (isSupported: (args: readonly string[]) => boolean, handler: ShellCommandHandler): ShellCommandHandler =>
@@ -189,7 +196,7 @@ const createFilterHandler =
   (call) => {
     const options = parseProgramOptions(call.args, flagLetters, valueLetters);
     const input = stdinOf(call);
-    call.run.budget.spend(input.length === 1 ? contentLength(input) : 1);
+    call.simulation.budget.spend(input.length === 1 ? contentLength(input) : 1);
     const isInputSingleValue =
       input.length === 1 && isSingleValue(contentChars(input).filter(({ char }) => char !== '\n'));
     if (call.name === 'grep' && options?.flags.includes('q')) return outcomeOfStatus(call.state, undefined);
@@ -197,7 +204,7 @@ const createFilterHandler =
       isInputSingleValue && options?.operands.length === operandCount && call.args.every(isFullyKnownWord);
     return outcomeWithOutput(
       call,
-      printsPartOfValue ? unknownValueLine() : unknownArbitraryText(),
+      printsPartOfValue ? unknownValueLine() : unknownTextPlaceholder(),
       undefined,
     );
   };
@@ -237,7 +244,7 @@ export const PROGRAM_HANDLERS: ReadonlyMap<string, ShellCommandHandler> = new Ma
     'yes',
     restrictArgs(
       (args) => args.join() === 'yes',
-      (call) => outcomeWithOutput(call, toUntracedText('yes\n').concat(unknownArbitraryText()), undefined),
+      (call) => outcomeWithOutput(call, toUntracedText('yes\n').concat(unknownTextPlaceholder()), undefined),
     ),
   ],
   ['getent', printUnknownValue],

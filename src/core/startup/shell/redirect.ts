@@ -1,7 +1,7 @@
 import { toTracedFileContent } from '../content';
 import { sourceSpanOf, type TracedWord } from '../traced';
 import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
-import { unknownArbitraryText } from '../unknown-text';
+import { unknownTextPlaceholder } from '../unknown-text';
 import { WordExpander } from './expand';
 import type { ShellContext, ShellSimulation } from './shell-simulation';
 import type { ShellState } from './state';
@@ -27,36 +27,39 @@ export function applyRedirections(
     const words = hereDocument || operator === '>&' ? [] : expander.expandFields(target);
     // Whether an assignment in here lasts depends on the shell.
     if (expander.state !== state || words.length > 1) throw unsupportedSyntaxError(operator, span);
-    const stream = descriptor === 1 ? 'output' : 'errors';
+    const stream = descriptor === 1 ? 'stdoutPath' : 'stderrPath';
     const [word] = words;
-    if (hereDocument) context = { ...context, input: toTracedFileContent(hereDocument) };
+    if (hereDocument) context = { ...context, stdin: toTracedFileContent(hereDocument) };
     else if (operator === '>&') {
       if (target.literalText !== '1' && target.literalText !== '2')
         throw unsupportedSyntaxError(operator, span);
-      context = { ...context, [stream]: target.literalText === '1' ? context.output : context.errors };
+      context = {
+        ...context,
+        [stream]: target.literalText === '1' ? context.stdoutPath : context.stderrPath,
+      };
     } else if (!word) throw commandWouldFailError(span);
     else if (operator === '<') {
       inputPath = simulation.resolvePath(state, word);
-      context = { ...context, input: simulation.readFile(state, word) };
+      context = { ...context, stdin: simulation.readFile(state, word) };
     } else {
       const path = simulation.resolvePath(state, word);
       if (path === '/dev/stdout' || path === '/dev/stderr') {
         // Opening them again would empty a file to which they lead.
-        if ((path === '/dev/stdout' ? context.output : context.errors) !== undefined)
+        if ((path === '/dev/stdout' ? context.stdoutPath : context.stderrPath) !== undefined)
           throw unsupportedSyntaxError(path, span);
         context = { ...context, [stream]: undefined };
       } else if (DISCARD_PATHS.test(path)) context = { ...context, [stream]: undefined };
       else {
         state = openForWriting(word, operator === '>>', state, context, simulation);
-        context = { ...context, [stream]: path, open: [...context.open, path] };
+        context = { ...context, [stream]: path, pathsOpenForWriting: [...context.pathsOpenForWriting, path] };
       }
     }
   }
-  if (inputPath !== undefined && context.open.includes(inputPath))
+  if (inputPath !== undefined && context.pathsOpenForWriting.includes(inputPath))
     throw unsupportedSyntaxError('<', undefined);
   // Error messages are not known.
-  if (context.errors !== undefined)
-    state = simulation.appendOutput(state, context.errors, toTracedFileContent(unknownArbitraryText()));
+  if (context.stderrPath !== undefined)
+    state = simulation.appendOutput(state, context.stderrPath, toTracedFileContent(unknownTextPlaceholder()));
   return { state, context };
 }
 
@@ -70,7 +73,7 @@ function openForWriting(
   const path = simulation.resolvePath(state, word);
   const existingKind = simulation.entryKindAt(state, path);
   if (existingKind === 'folder' || word.value.endsWith('/')) throw commandWouldFailError(word.spanWithQuotes);
-  const call = { name: '>', args: [], state, context, span: word.spanWithQuotes, run: simulation };
+  const call = { name: '>', args: [], state, context, span: word.spanWithQuotes, simulation };
   if (!appends || existingKind === 'absent')
     return simulation.writeFile(call, path, { kind: 'text', content: [] });
   return simulation.writeFile(call, path, { kind: 'text', content: simulation.readFile(state, word) });

@@ -1,13 +1,13 @@
 /** sed, as far as it replaces plain text or deletes lines. GNU's and BusyBox's agree on that. */
 import { appendContent, type TracedFileContent, TracedLine, toTracedFileContent } from '../content';
 import {
-  substituteVariable,
   type TracedText,
   tracedTextToString,
+  traceThroughVariable,
   withoutEmptyValuePlaceholders,
 } from '../traced';
 import { type StepBudget, unsupportedSyntaxError } from '../unknown';
-import { isSingleValue, mayBeSeveralValues, unknownArbitraryText } from '../unknown-text';
+import { isSingleValue, mayBeSeveralValues, unknownTextPlaceholder } from '../unknown-text';
 import { parseProgramOptions } from './options';
 import type { ShellCommandHandler } from './shell-simulation';
 
@@ -30,7 +30,7 @@ interface SedEdit {
 const MAX_PATTERN_LENGTH = 256;
 
 export const sedHandler: ShellCommandHandler = (call) => {
-  const { args, context, run: simulation, span } = call;
+  const { args, context, simulation, span } = call;
   const options = parseProgramOptions(args, 'i', 'e');
   // In `-ie`, the e would be the suffix of a backup.
   const hasSuffix = args.some(({ value }) => /^-i./.test(value));
@@ -47,13 +47,17 @@ export const sedHandler: ShellCommandHandler = (call) => {
   let { state } = call;
   if (!isInPlace) {
     const [file] = files;
-    if (file && simulation.resolvePath(state, file) === context.output)
+    if (file && simulation.resolvePath(state, file) === context.stdoutPath)
       throw unsupportedSyntaxError('sed', span);
     const content = file
       ? simulation.readFile(state, file)
-      : (context.input ?? toTracedFileContent(unknownArbitraryText()));
+      : (context.stdin ?? toTracedFileContent(unknownTextPlaceholder()));
     return {
-      ok: simulation.appendOutput(state, context.output, applyEdits(content, edits, simulation.budget)),
+      stateOnSuccess: simulation.appendOutput(
+        state,
+        context.stdoutPath,
+        applyEdits(content, edits, simulation.budget),
+      ),
     };
   }
   for (const file of files) {
@@ -65,7 +69,7 @@ export const sedHandler: ShellCommandHandler = (call) => {
       'replace',
     );
   }
-  return { ok: state };
+  return { stateOnSuccess: state };
 };
 
 /** Reads `s/a/b/`, `s/a/b/g`, `/a/d` and `\|a|d`, separated by semicolons. Other commands may write files. */
@@ -131,7 +135,7 @@ function applyEdits(
   let result = content;
   for (const edit of edits) {
     const { pattern } = edit;
-    if (!pattern) return toTracedFileContent(unknownArbitraryText());
+    if (!pattern) return toTracedFileContent(unknownTextPlaceholder());
     const expression = new RegExp(
       `${pattern.isAtStart ? '^' : ''}${pattern.atoms.join('')}${pattern.end}`,
       'gs',
@@ -139,7 +143,7 @@ function applyEdits(
     const lines: TracedLine[] = [];
     for (const line of result) {
       budget.spend(1 + (line.text.length >> 6));
-      if (!areMatchesKnown(line, pattern, edit)) return toTracedFileContent(unknownArbitraryText());
+      if (!areMatchesKnown(line, pattern, edit)) return toTracedFileContent(unknownTextPlaceholder());
       lines.push(...applyEditToLine(line, expression, edit, budget));
     }
     result = lines;
@@ -148,7 +152,7 @@ function applyEdits(
   const mayDeleteUnterminatedLine =
     content.at(-1)?.text.endsWith('\n') === false && edits.some(({ replacement }) => !replacement);
   return mayDeleteUnterminatedLine && result.at(-1)?.text.endsWith('\n')
-    ? appendContent(result, toTracedFileContent(unknownArbitraryText()))
+    ? appendContent(result, toTracedFileContent(unknownTextPlaceholder()))
     : result;
 }
 
@@ -197,7 +201,7 @@ function applyEditToLine(
     const placeholder = chars.slice(index, index + match.length);
     parts.push(
       chars.slice(copiedUntil, index),
-      substituteVariable(replacement, placeholder, replacement[0]?.variable ?? match),
+      traceThroughVariable(replacement, placeholder, replacement[0]?.variable ?? match),
     );
     copiedUntil = index + match.length;
     if (!isGlobal) break;

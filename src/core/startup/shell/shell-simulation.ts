@@ -18,7 +18,7 @@ import {
   UnknownStartError,
   unsupportedSyntaxError,
 } from '../unknown';
-import { isFullyKnownWord, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import { isFullyKnownWord, unknownTextPlaceholder, unknownWordPlaceholder } from '../unknown-text';
 import {
   type MaybeBoolean,
   outcomeOfStatus,
@@ -34,7 +34,7 @@ export interface ProgramLaunch {
   /** The program, and its arguments. */
   readonly words: readonly TracedWord[];
   /** The text on its standard input, if any. */
-  readonly input: string | undefined;
+  readonly stdin: string | undefined;
   /** Whether a command that waits or queries a server has run before it. */
   readonly isAfterWait: boolean;
 }
@@ -61,12 +61,12 @@ export interface ExitCollector {
 export interface ShellContext {
   readonly dialect: ScriptDialect;
   /** The standard input; undefined unless it is given to this very command. */
-  readonly input?: TracedFileContent;
+  readonly stdin?: TracedFileContent;
   /** A path or a pipe; undefined for the container's log, and for /dev/null. */
-  readonly output?: string;
-  readonly errors?: string;
+  readonly stdoutPath?: string;
+  readonly stderrPath?: string;
   /** The files that the commands around it have open for writing. */
-  readonly open: readonly string[];
+  readonly pathsOpenForWriting: readonly string[];
   /** Whether its status is tested, so that `set -e` does not apply. */
   readonly isCondition: boolean;
   /** Whether it is the last command of `sh -c`, by which some shells replace themselves. */
@@ -77,7 +77,7 @@ export interface ShellContext {
   /** Whether the command was started through the entry point of the image. */
   readonly isViaEntryPoint: boolean;
   readonly callDepth: number;
-  readonly exit: ExitCollector;
+  readonly shellExit: ExitCollector;
   readonly functionExit?: ExitCollector;
   readonly loop?: { readonly break: ExitCollector; readonly continue: ExitCollector };
 }
@@ -89,7 +89,7 @@ export interface ShellCommandCall {
   readonly state: ShellState;
   readonly context: ShellContext;
   readonly span: SourceSpan | undefined;
-  readonly run: ShellSimulation;
+  readonly simulation: ShellSimulation;
 }
 
 export type ShellCommandHandler = (call: ShellCommandCall) => ShellCommandOutcome;
@@ -109,11 +109,11 @@ const SPECIAL_VARIABLES =
   /^(?:_|BASH\w*|CDPATH|DIRSTACK|EPOCH\w+|E?UID|FUNCNAME|GLOBIGNORE|GROUPS|HISTCMD|IFS|LINENO|(?:OLD)?PWD|OPT(?:IND|ERR)|PIPESTATUS|POSIXLY_CORRECT|PPID|PS\d|S?RANDOM|SECONDS|SHELLOPTS|SHLVL)$/;
 
 export class ShellSimulation {
-  readonly servers: ServerLaunch[] = [];
+  readonly serverLaunches: ServerLaunch[] = [];
   readonly clusterCreators: ProgramLaunch[] = [];
   /** The paths that were read or written, in order. */
   readonly fileAccesses: { readonly path: string; readonly isWrite: boolean }[] = [];
-  readonly merger: ShellStateMerger;
+  readonly stateMerger: ShellStateMerger;
   hasRunWaitingCommand = false;
   /** False to follow a start at which the cluster exists already. */
   doesClusterCreationSucceed: MaybeBoolean;
@@ -124,13 +124,13 @@ export class ShellSimulation {
     readonly budget: StepBudget,
     readonly evaluate: ShellCommandEvaluator,
   ) {
-    this.merger = new ShellStateMerger(budget);
+    this.stateMerger = new ShellStateMerger(budget);
   }
 
   /** Undefined if it is not set. */
   readVariable(state: ShellState, name: string): TracedText | undefined {
-    if (/^(?:E?UID|PPID|S?RANDOM|SECONDS|PWD)$/.test(name)) return unknownSingleValue();
-    if (SPECIAL_VARIABLES.test(name)) return unknownArbitraryText();
+    if (/^(?:E?UID|PPID|S?RANDOM|SECONDS|PWD)$/.test(name)) return unknownWordPlaceholder();
+    if (SPECIAL_VARIABLES.test(name)) return unknownTextPlaceholder();
     const variable = state.variables.get(name);
     const { image, environment } = this.container;
     // Bitnami's entry point exports its own defaults, and the contents of the files that variables name.
@@ -138,8 +138,8 @@ export class ShellSimulation {
       image?.family === 'bitnami' && /^(?:REDIS_|VALKEY_|BITNAMI_|ALLOW_EMPTY_PASSWORD$)/.test(name);
     const isInherited = variable?.value === environment.get(name);
     const isOverridden = tracedTextToString(variable?.value ?? []) === '' || environment.has(`${name}_FILE`);
-    if (isBitnamiVariable && isInherited && isOverridden) return unknownSingleValue();
-    return variable?.value ?? (PRESET_VARIABLES.test(name) ? unknownSingleValue() : undefined);
+    if (isBitnamiVariable && isInherited && isOverridden) return unknownWordPlaceholder();
+    return variable?.value ?? (PRESET_VARIABLES.test(name) ? unknownWordPlaceholder() : undefined);
   }
 
   /** @param change undefined to unset it @throws UnknownStart */
@@ -160,7 +160,7 @@ export class ShellSimulation {
   }
 
   /** @throws UnknownStart */
-  resolvePath({ folder }: ShellState, word: TracedWord): string {
+  resolvePath({ workingDir: folder }: ShellState, word: TracedWord): string {
     const isAbsolute = word.value.startsWith('/');
     if (!isFullyKnownWord(word) || (folder === undefined && !isAbsolute))
       throw new UnknownStartError(
@@ -171,14 +171,16 @@ export class ShellSimulation {
     return resolveContainerPath(folder ?? '/', word.value);
   }
 
-  fileState({ files }: ShellState, path: string): ContainerFileState {
+  fileState({ changedFiles: files }: ShellState, path: string): ContainerFileState {
     this.fileAccesses.push({ path, isWrite: false });
     if (path === '/dev/null') return { kind: 'text', content: [] };
     // A server's data can be huge.
-    return files.get(path) ?? (/\.(?:rdb|aof)$/.test(path) ? { kind: 'unseen' } : this.container.file(path));
+    return (
+      files.get(path) ?? (/\.(?:rdb|aof)$/.test(path) ? { kind: 'unseen' } : this.container.fileStateAt(path))
+    );
   }
 
-  entryKindAt({ files }: ShellState, path: string): ContainerFileState['kind'] {
+  entryKindAt({ changedFiles: files }: ShellState, path: string): ContainerFileState['kind'] {
     this.fileAccesses.push({ path, isWrite: false });
     return files.get(path)?.kind ?? this.container.entryKindAt(path);
   }
@@ -187,7 +189,7 @@ export class ShellSimulation {
   readFile(state: ShellState, word: TracedWord): TracedFileContent {
     const file = this.fileState(state, this.resolvePath(state, word));
     if (file.kind === 'absent' || file.kind === 'folder') throw commandWouldFailError(word.spanWithQuotes);
-    return file.kind === 'text' ? file.content : toTracedFileContent(unknownArbitraryText(word.chars));
+    return file.kind === 'text' ? file.content : toTracedFileContent(unknownTextPlaceholder(word.chars));
   }
 
   /**
@@ -204,9 +206,9 @@ export class ShellSimulation {
     const mount = this.container.mountAt(path);
     if (mode === 'replace' && mount?.target === path)
       throw commandWouldFailError(span, { kind: 'replacedMount', path });
-    const isOpen = context.open.includes(path);
+    const isOpen = context.pathsOpenForWriting.includes(path);
     const folder = resolveContainerPath(path, '..');
-    const parentKind = state.files.get(folder)?.kind ?? this.container.entryKindAt(folder);
+    const parentKind = state.changedFiles.get(folder)?.kind ?? this.container.entryKindAt(folder);
     const isInFolder = parentKind !== 'absent' && parentKind !== 'text';
     if (mount?.isReadOnly || isOpen || !isInFolder || /^\/(?:dev|proc|sys)\//.test(path))
       throw commandWouldFailError(span);
@@ -214,17 +216,17 @@ export class ShellSimulation {
   }
 
   withFile(state: ShellState, path: string, file: ContainerFileState | undefined): ShellState {
-    this.budget.spend(state.files.size + 1);
+    this.budget.spend(state.changedFiles.size + 1);
     if (path.startsWith('/')) this.fileAccesses.push({ path, isWrite: true });
-    const files = new Map(state.files);
+    const files = new Map(state.changedFiles);
     if (file) files.set(path, file);
     else files.delete(path);
-    return { ...state, files };
+    return { ...state, changedFiles: files };
   }
 
   /** Appends to a file or a pipe that is open. */
   appendOutput(state: ShellState, output: string | undefined, content: TracedFileContent): ShellState {
-    const file = output === undefined ? undefined : state.files.get(output);
+    const file = output === undefined ? undefined : state.changedFiles.get(output);
     if (output === undefined || file?.kind !== 'text') return state;
     this.budget.spend(file.content.length + content.length + (file.content.at(-1)?.text.length ?? 0));
     return this.withFile(state, output, { kind: 'text', content: appendContent(file.content, content) });
@@ -237,20 +239,20 @@ export class ShellSimulation {
   }
 
   recordEarlyExit(exit: ExitCollector, outcome: ShellCommandOutcome): ShellCommandOutcome {
-    exit.outcome = this.merger.mergeOutcomes(exit.outcome, outcome);
+    exit.outcome = this.stateMerger.mergeOutcomes(exit.outcome, outcome);
     return {};
   }
 }
 
 /** Ends a command that has printed something. */
 export function outcomeWithOutput(
-  { run: simulation, state, context }: ShellCommandCall,
+  { simulation, state, context }: ShellCommandCall,
   output: TracedText,
   succeeds: MaybeBoolean,
 ): ShellCommandOutcome {
   simulation.budget.spend(output.length);
   return outcomeOfStatus(
-    simulation.appendOutput(state, context.output, toTracedFileContent(output)),
+    simulation.appendOutput(state, context.stdoutPath, toTracedFileContent(output)),
     succeeds,
   );
 }
@@ -276,7 +278,7 @@ export function evaluateUntilReturn(
     loop: undefined,
   };
   const outcome = simulation.evaluate(body, state, functionContext, simulation);
-  return simulation.merger.mergeOutcomes(outcome, returnExit.outcome);
+  return simulation.stateMerger.mergeOutcomes(outcome, returnExit.outcome);
 }
 
 /** Runs commands in another process. Of its state, only the files and the servers get back to its parent. */
@@ -291,15 +293,18 @@ export function evaluateInChildProcess(
   const outcome = simulation.evaluate(
     body,
     startState,
-    { ...context, exit, functionExit: undefined, loop: undefined },
+    { ...context, shellExit: exit, functionExit: undefined, loop: undefined },
     simulation,
   );
-  const { ok, failed } = simulation.merger.mergeOutcomes(outcome, exit.outcome);
+  const { stateOnSuccess: ok, stateOnFailure: failed } = simulation.stateMerger.mergeOutcomes(
+    outcome,
+    exit.outcome,
+  );
   const toParentState = (child: ShellState | undefined): ShellState | undefined => {
     if (!child) return undefined;
-    const { files, hasStartedServer } = child;
-    const isSame = files === parentState.files && hasStartedServer === parentState.hasStartedServer;
-    return isSame ? parentState : { ...parentState, files, hasStartedServer };
+    const { changedFiles: files, hasStartedServer } = child;
+    const isSame = files === parentState.changedFiles && hasStartedServer === parentState.hasStartedServer;
+    return isSame ? parentState : { ...parentState, changedFiles: files, hasStartedServer };
   };
-  return { ok: toParentState(ok), failed: toParentState(failed) };
+  return { stateOnSuccess: toParentState(ok), stateOnFailure: toParentState(failed) };
 }

@@ -7,7 +7,7 @@ import {
   unsupportedCommandError,
   unsupportedSyntaxError,
 } from '../unknown';
-import { unknownArbitraryText } from '../unknown-text';
+import { unknownTextPlaceholder } from '../unknown-text';
 import { SHELL_BUILTINS } from './builtins';
 import { evaluateDoubleBrackets } from './conditions';
 import { splitFields, WordExpander } from './expand';
@@ -58,7 +58,7 @@ export function evaluateSimpleCommand(
     );
   }
   const { state, context } = applyRedirections(redirections, expander.state, outerContext, simulation);
-  const call: ShellCommandCall = { name: program.value, args, state, context, span, run: simulation };
+  const call: ShellCommandCall = { name: program.value, args, state, context, span, simulation };
   if (program.chars.some(({ isUnknown }) => isUnknown)) throw unsupportedCommandError(span);
   const body = state.functions.get(call.name);
   const builtin = SHELL_BUILTINS.get(call.name);
@@ -88,7 +88,7 @@ function assign(
 ): void {
   const { variables } = expander.state;
   const assignedValue = expander.expandValue(value);
-  const { state, run: simulation } = expander;
+  const { state, simulation } = expander;
   if (isPrefix && state.variables !== variables) throw unsupportedSyntaxError('${', span);
   const chars: TracedText = appends
     ? (simulation.readVariable(state, name) ?? []).concat(assignedValue)
@@ -99,7 +99,7 @@ function assign(
 }
 
 function evaluateExport({ words, span }: SimpleCommand, expander: WordExpander): ShellCommandOutcome {
-  const { run: simulation, context } = expander;
+  const { simulation, context } = expander;
   // All words are expanded before the first is assigned.
   const changes = words.slice(1).map((word) => {
     const assignment = parseShellAssignment(word);
@@ -113,18 +113,18 @@ function evaluateExport({ words, span }: SimpleCommand, expander: WordExpander):
     // Before version 0.5.11, dash splits the value.
     if (context.dialect === 'sh' && splitFields(pieces).length > 1)
       throw unsupportedSyntaxError('export', span);
-    const value = hasTilde ? unknownArbitraryText(word.source) : pieces.flatMap(({ chars }) => chars);
+    const value = hasTilde ? unknownTextPlaceholder(word.source) : pieces.flatMap(({ chars }) => chars);
     return { name, change: { value, isExported: true } };
   });
   if (changes.length === 0) throw unsupportedSyntaxError('export', span);
   let { state } = expander;
   for (const { name, change } of changes) state = simulation.withVariable(state, name, change, span);
-  return { ok: state };
+  return { stateOnSuccess: state };
 }
 
 function callFunction(
   body: ShellSyntaxNode,
-  { args, state, context, span, run: simulation }: ShellCommandCall,
+  { args, state, context, span, simulation }: ShellCommandCall,
 ): ShellCommandOutcome {
   if (context.callDepth >= SCRIPT_LIMITS.maxCallDepth) throw scriptTooComplexError(span);
   const calleeState: ShellState = { ...state, args: [state.args[0] ?? toTracedWord([]), ...args] };
@@ -137,5 +137,5 @@ function callFunction(
 function evaluateExec(words: readonly TracedWord[], call: ShellCommandCall): ShellCommandOutcome {
   if (words.length === 0 || words[0]?.value.startsWith('-'))
     throw unsupportedSyntaxError('exec', call.span ?? sourceSpanOf(words[0]?.chars ?? []));
-  return call.run.recordEarlyExit(call.context.exit, evaluateProgram(words, call));
+  return call.simulation.recordEarlyExit(call.context.shellExit, evaluateProgram(words, call));
 }

@@ -6,7 +6,12 @@ import type { ContainerFileState, TracedEnvironment } from '../container';
 import type { TracedFileContent } from '../content';
 import { type TracedText, type TracedWord, toTracedWord, tracedTextToString } from '../traced';
 import { type StepBudget, unsupportedSyntaxError } from '../unknown';
-import { hasUnknownChars, isSingleValue, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import {
+  hasUnknownChars,
+  isSingleValue,
+  unknownTextPlaceholder,
+  unknownWordPlaceholder,
+} from '../unknown-text';
 import type { ShellSyntaxNode } from './syntax';
 
 export interface ShellVariable {
@@ -24,7 +29,7 @@ export interface ShellState {
   /** `$0`, `$1` and so on. */
   readonly args: readonly TracedWord[];
   /** Undefined if it is not known. */
-  readonly folder: string | undefined;
+  readonly workingDir: string | undefined;
   /** `set -e`. */
   readonly exitsOnError: MaybeBoolean;
   /** Whether `set -u` may be on. */
@@ -32,27 +37,27 @@ export interface ShellState {
   /** Whether `set -o pipefail` may be on. */
   readonly mayHavePipefail: boolean;
   /** The files that the script has changed, and the pipes that are open. */
-  readonly files: ReadonlyMap<string, ContainerFileState>;
+  readonly changedFiles: ReadonlyMap<string, ContainerFileState>;
   readonly hasStartedServer: MaybeBoolean;
 }
 
 /** The states after a command has succeeded, and after it has failed. Each is undefined if that cannot happen. */
 export interface ShellCommandOutcome {
-  readonly ok?: ShellState | undefined;
-  readonly failed?: ShellState | undefined;
+  readonly stateOnSuccess?: ShellState | undefined;
+  readonly stateOnFailure?: ShellState | undefined;
 }
 
 export const outcomeOfStatus = (state: ShellState, succeeds: MaybeBoolean): ShellCommandOutcome => ({
-  ok: succeeds === false ? undefined : state,
-  failed: succeeds === true ? undefined : state,
+  stateOnSuccess: succeeds === false ? undefined : state,
+  stateOnFailure: succeeds === true ? undefined : state,
 });
 
 export const mapOutcomeStates = (
-  { ok, failed }: ShellCommandOutcome,
+  { stateOnSuccess: ok, stateOnFailure: failed }: ShellCommandOutcome,
   change: (state: ShellState) => ShellState,
 ): ShellCommandOutcome => {
   const changed = ok && change(ok);
-  return { ok: changed, failed: failed === ok ? changed : failed && change(failed) };
+  return { stateOnSuccess: changed, stateOnFailure: failed === ok ? changed : failed && change(failed) };
 };
 
 export function exportedVariables({ variables }: ShellState): TracedEnvironment {
@@ -78,10 +83,16 @@ export class ShellStateMerger {
   constructor(readonly budget: StepBudget) {}
 
   mergeOutcomes(a: ShellCommandOutcome, b: ShellCommandOutcome): ShellCommandOutcome {
-    return { ok: this.mergeStates(a.ok, b.ok), failed: this.mergeStates(a.failed, b.failed) };
+    return {
+      stateOnSuccess: this.mergeStates(a.stateOnSuccess, b.stateOnSuccess),
+      stateOnFailure: this.mergeStates(a.stateOnFailure, b.stateOnFailure),
+    };
   }
 
-  mergeOkAndFailed({ ok, failed }: ShellCommandOutcome): ShellState | undefined {
+  mergeOkAndFailed({
+    stateOnSuccess: ok,
+    stateOnFailure: failed,
+  }: ShellCommandOutcome): ShellState | undefined {
     return this.mergeStates(ok, failed);
   }
 
@@ -94,11 +105,11 @@ export class ShellStateMerger {
         return x;
       }),
       args: this.#mergeArgs(a.args, b.args),
-      folder: a.folder === b.folder ? a.folder : undefined,
+      workingDir: a.workingDir === b.workingDir ? a.workingDir : undefined,
       exitsOnError: a.exitsOnError === b.exitsOnError ? a.exitsOnError : undefined,
       mayHaveNounset: a.mayHaveNounset || b.mayHaveNounset,
       mayHavePipefail: a.mayHavePipefail || b.mayHavePipefail,
-      files: this.#mergeMaps(a.files, b.files, (x, y) => this.#mergeFiles(x, y)),
+      changedFiles: this.#mergeMaps(a.changedFiles, b.changedFiles, (x, y) => this.#mergeFiles(x, y)),
       hasStartedServer: a.hasStartedServer === b.hasStartedServer ? a.hasStartedServer : undefined,
     };
     const keys = Object.keys(merged) as (keyof ShellState)[];
@@ -138,25 +149,27 @@ export class ShellStateMerger {
     const isLookedUp = bothValues.some(hasUnknownChars);
     if (!bothValues.every((one) => isSingleValue(one) && (isLookedUp || tracedTextToString(one) !== '')))
       return toUnknownText(a);
-    return a?.length === 1 && hasUnknownChars(a) ? a : unknownSingleValue();
+    return a?.length === 1 && hasUnknownChars(a) ? a : unknownWordPlaceholder();
   }
 
   #isSameText(a: TracedText, b: TracedText): boolean {
     this.budget.spend(a.length);
     return (
       a.length === b.length &&
-      a.every(({ char, isUnknown, isOpenEnded }, i) => {
+      a.every(({ char, isUnknown, mayBeSeveralValues: isOpenEnded }, i) => {
         const other = b[i];
-        return char === other?.char && isUnknown === other.isUnknown && isOpenEnded === other.isOpenEnded;
+        return (
+          char === other?.char && isUnknown === other.isUnknown && isOpenEnded === other.mayBeSeveralValues
+        );
       })
     );
   }
 
   #mergeArgs(a: readonly TracedWord[], b: readonly TracedWord[]): readonly TracedWord[] {
-    if (a === b || (a.length === 2 && a[1]?.chars[0]?.isOpenEnded)) return a;
+    if (a === b || (a.length === 2 && a[1]?.chars[0]?.mayBeSeveralValues)) return a;
     const isSame =
       a.length === b.length && a.every(({ chars }, i) => this.#isSameText(chars, b[i]?.chars ?? []));
-    return isSame ? a : [...a.slice(0, 1), toTracedWord(unknownArbitraryText())];
+    return isSame ? a : [...a.slice(0, 1), toTracedWord(unknownTextPlaceholder())];
   }
 
   #mergeFiles(a: ContainerFileState | undefined, b: ContainerFileState | undefined): ContainerFileState {
@@ -177,4 +190,4 @@ export class ShellStateMerger {
 }
 
 const toUnknownText = (value: TracedText | undefined): TracedText =>
-  value?.length === 1 && value[0]?.isOpenEnded ? value : unknownArbitraryText();
+  value?.length === 1 && value[0]?.mayBeSeveralValues ? value : unknownTextPlaceholder();

@@ -22,9 +22,9 @@ export class AddressResolver {
   constructor(observations: readonly ServerObservation[], hostAddresses: readonly string[]) {
     const servers = observations.filter(isInContainer);
     // An address belongs to the server that answered there, even if it only asked for a password.
-    const responseRank = ({ liveAnswer, rejectsOurLogin }: AddressObservation) =>
-      liveAnswer ? 2 : Number(rejectsOurLogin === true);
-    for (const observation of observations.flatMap((s) => (s.row ? [] : s)))
+    const responseRank = ({ currentReply, rejectsOurLogin }: AddressObservation) =>
+      currentReply ? 2 : Number(rejectsOurLogin === true);
+    for (const observation of observations.flatMap((s) => (s.container ? [] : s)))
       for (const address of observation.addresses) {
         const existing = this.#observationsByDialedAddress.get(address);
         if (!existing || responseRank(observation) > responseRank(existing))
@@ -39,34 +39,36 @@ export class AddressResolver {
 
   /** The server that `reporter` refers to by an address, or undefined if it is unknown. */
   resolve(ip: string, port: number, reporter: ServerObservation): ServerObservation | undefined {
-    if (!reporter.row)
+    if (!reporter.container)
       return this.#observationsByDialedAddress.get(`${hostToDial(ip, reporter.address)}:${port}`);
     if (isLocalhost(ip))
-      return reporter.row.hostNetwork ? this.#findOnHost(port) : this.#findInNamespace(reporter, port);
+      return reporter.container.usesHostNetwork
+        ? this.#findOnHost(port)
+        : this.#findInNamespace(reporter, port);
     const isName = !isIpAddress(ip);
     const matches = this.#servers.filter(
       (s) => listensOnPort(s, port) && (isName ? hasHostname(s, ip, reporter) : hasOrHadIpAddress(s, ip)),
     );
     // Projects that share a network may use the same service names.
     const directMatch =
-      matches.find((s) => isName && areInSameComposeProject(s.row, reporter.row)) ?? matches[0];
+      matches.find((s) => isName && areInSameComposeProject(s.container, reporter.container)) ?? matches[0];
     return (
       directMatch ??
       (this.#hostAddresses.has(ip) || isDockerHostAlias(ip) ? this.#findOnHost(port) : undefined)
     );
   }
 
-  #findInNamespace({ row }: ContainerObservation, port: number): ContainerObservation | undefined {
+  #findInNamespace({ container: row }: ContainerObservation, port: number): ContainerObservation | undefined {
     return this.#servers.find(
-      (s) => networkNamespaceOf(s.row) === networkNamespaceOf(row) && listensOnPort(s, port),
+      (s) => networkNamespaceOf(s.container) === networkNamespaceOf(row) && listensOnPort(s, port),
     );
   }
 
   #findOnHost(port: number): ContainerObservation | undefined {
     return (
-      this.#servers.find((s) => s.row.hostNetwork && listensOnPort(s, port)) ??
+      this.#servers.find((s) => s.container.usesHostNetwork && listensOnPort(s, port)) ??
       this.#servers.find((s) =>
-        s.row.ports.some((p) => p.hostPort === port && listensOnPort(s, p.containerPort)),
+        s.container.ports.some((p) => p.hostPort === port && listensOnPort(s, p.containerPort)),
       )
     );
   }
@@ -80,7 +82,9 @@ export function inferHostAddresses(
   servers: readonly ContainerObservation[],
   interfaceAddresses: readonly string[],
 ): string[] {
-  const gateways = servers.flatMap(({ row }) => row.addresses.flatMap(({ gateway }) => gateway || []));
+  const gateways = servers.flatMap(({ container: row }) =>
+    row.addresses.flatMap(({ gateway }) => gateway || []),
+  );
   return [...new Set([...interfaceAddresses, ...gateways, ...hostAddressesUsedByReplicas(servers)])];
 }
 
@@ -88,7 +92,11 @@ export function inferHostAddresses(
 function hostAddressesUsedByReplicas(servers: readonly ContainerObservation[]): string[] {
   return servers.flatMap((replica) => {
     const replication = replicationStateOf(replica);
-    if (replication?.role !== 'replica' || replication.link !== 'up' || !isIpAddress(replication.masterHost))
+    if (
+      replication?.role !== 'replica' ||
+      replication.linkStatus !== 'up' ||
+      !isIpAddress(replication.masterHost)
+    )
       return [];
     if (servers.some((s) => hasOrHadIpAddress(s, replication.masterHost))) return [];
     // The replica's master may be on another machine, and another replica of that master may publish the same port
@@ -96,7 +104,7 @@ function hostAddressesUsedByReplicas(servers: readonly ContainerObservation[]): 
     const isMasterOfReplica = (server: ContainerObservation): boolean =>
       replicationStateOf(server)?.replicationId === replication.replicationId &&
       (replicationStateOf(server)?.replicas ?? []).some(({ port }) => port === replica.port) &&
-      server.row.ports.some(
+      server.container.ports.some(
         ({ containerPort, hostPort }) =>
           hostPort === replication.masterPort && listensOnPort(server, containerPort),
       );
@@ -115,7 +123,7 @@ export const hostToDial = (host: string, reporterAddress: ServerAddress): string
 
 /** The engine lists an address of a server that is not running only if it was assigned a fixed one. */
 export const hasOrHadIpAddress = (
-  { row, notRunSinceDiscovery, formerAddresses }: ContainerObservation,
+  { container: row, notRunSinceDiscovery, formerAddresses }: ContainerObservation,
   ip: string,
 ): boolean =>
   row.addresses.some((a) => a.ip === ip) ||
@@ -124,7 +132,8 @@ export const hasOrHadIpAddress = (
 
 /** Whether another server can reach this one by a name. Names are valid only within a shared network. */
 function hasHostname(server: ContainerObservation, name: string, reporter: ContainerObservation): boolean {
-  if (server.row.hostNetwork || !haveCommonNetwork(server.row, reporter.row)) return false;
+  if (server.container.usesHostNetwork || !haveCommonNetwork(server.container, reporter.container))
+    return false;
   return hostnamesUsableByReporter(server, reporter).includes(name);
 }
 
@@ -132,13 +141,13 @@ function hasHostname(server: ContainerObservation, name: string, reporter: Conta
  * The names that `reporter` may use for a server. The engine also resolves each with the network's name as its domain.
  */
 export function hostnamesUsableByReporter(
-  { row, aliases }: ContainerObservation,
+  { container: row, networkAliases: aliases }: ContainerObservation,
   reporter: ContainerObservation,
 ): string[] {
   const service =
-    composeProjectOf(row) === composeProjectOf(reporter.row) ? composeServiceOf(row) : undefined;
+    composeProjectOf(row) === composeProjectOf(reporter.container) ? composeServiceOf(row) : undefined;
   const names = [row.facts.name, row.facts.id.slice(0, 12), ...(service ? [service] : []), ...aliases];
-  const links = (reporter.links ?? []).filter(({ container }) =>
+  const links = (reporter.linkAliases ?? []).filter(({ container }) =>
     names.includes(container.replace(/^([\da-f]{12})[\da-f]+$/, '$1')),
   );
   return [

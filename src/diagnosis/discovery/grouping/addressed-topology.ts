@@ -1,12 +1,16 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { withViewsOfMasters } from '../../../core/model/answers/node-answers';
-import { bestPeerReport, type PeerReport, peerReportsIn } from '../../../core/model/answers/peer-reports';
+import {
+  bestPeerReport,
+  type PeerReport,
+  peerReportsIn,
+} from '../../../core/model/poll-results/peer-reports';
+import { withViewsOfMasters } from '../../../core/model/poll-results/poll-results';
 import { countSlots, SLOT_COUNT } from '../../../core/model/slot-ranges';
 import type {
   ClusterPeer,
-  NodeAnswer,
   NodeSnapshot,
   NotAskedReason,
+  PollResult,
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { sourceHasAbility } from '../../../core/model/sources';
@@ -14,28 +18,28 @@ import { getOrCreate } from '../../../core/model/util/collections';
 import type { ServerGroup } from './group-servers';
 import { type AddressObservation, serverIdsIn } from './server-observation';
 
-interface SurveyedTopologyInfo
-  extends Pick<TopologySnapshot, 'id' | 'name' | 'origin' | 'maybeSentinels' | 'sharedAddresses'> {
+interface AddressTopologyInfo
+  extends Pick<TopologySnapshot, 'id' | 'name' | 'origin' | 'mayHaveSentinels' | 'multiServerAddresses'> {
   readonly tls: NodeSnapshot['tls'];
   /** The names under which sentinels monitor its master; undefined: as the group says for each sentinel. */
-  readonly monitors?: readonly string[];
+  readonly monitoredMasterNames?: readonly string[];
 }
 
 /** A member, with every `host:port` that stands for it and the current report of its peers. */
 interface ServerWithPeerReport extends AddressObservation {
   readonly peerReport: PeerReport | undefined;
-  readonly monitors: readonly string[];
+  readonly monitoredMasterNames: readonly string[];
 }
 
 /** Turns a group of servers that are watched by address or in pods into a topology. */
 export function toAddressTopology(
   group: ServerGroup<AddressObservation>,
-  { tls, monitors, maybeSentinels, ...identity }: SurveyedTopologyInfo,
+  { tls, monitoredMasterNames: monitors, mayHaveSentinels: maybeSentinels, ...identity }: AddressTopologyInfo,
 ): TopologySnapshot {
   const allServers = withPeerReports(group);
   const deadSeeds = findDeadSeeds(allServers);
   const servers = allServers.filter((server) => !deadSeeds.includes(server));
-  const isAnyResponding = servers.some(({ liveAnswer }) => liveAnswer);
+  const isAnyResponding = servers.some(({ currentReply }) => currentReply);
   const peersById = clusterPeersById(servers);
   const firstSlot = ({ slots }: ClusterPeer): number => slots[0]?.[0] ?? Number.MAX_SAFE_INTEGER;
   const masters = [...peersById.values()]
@@ -48,9 +52,9 @@ export function toAddressTopology(
         a.name.localeCompare(b.name, 'en', { numeric: true }),
     )
     .map((server, index): NodeSnapshot => {
-      const { lastAnswer, peerReport, addresses, pod } = server;
-      const clusterPeer = peersById.get((lastAnswer && serverIdsIn(lastAnswer)[0]) ?? peerReport?.id ?? '');
-      const masterNames = monitors ?? server.monitors;
+      const { lastReply, peerReport, addresses, pod } = server;
+      const clusterPeer = peersById.get((lastReply && serverIdsIn(lastReply)[0]) ?? peerReport?.id ?? '');
+      const masterNames = monitors ?? server.monitoredMasterNames;
       const usedTls = tls ?? server.tls;
       const intended = roleOf(server);
       const shard = Math.max(
@@ -60,51 +64,55 @@ export function toAddressTopology(
       return {
         id: `${identity.id}/${server.name}`,
         name: server.name,
-        intended,
+        intendedRole: intended,
         shard: intended === 'sentinel' ? undefined : shard,
         index,
         ...addressUsedByPeers(server, clusterPeer, servers),
-        addresses,
+        otherAddresses: addresses,
         ...(pod && { pod }),
-        ...(intended === 'sentinel' && { monitors: masterNames }),
+        ...(intended === 'sentinel' && { monitoredMasterNames: masterNames }),
         ...(usedTls && { tls: usedTls }),
-        answer: pod ? effectivePodAnswerOf(server, masterNames) : effectiveAnswerOf(server, isAnyResponding),
+        pollResult: pod
+          ? effectivePodPollResultOf(server, masterNames)
+          : effectivePollResultOf(server, isAnyResponding),
       };
     });
   const slotCount = countSlots(masters[0]?.slots ?? []);
   // Behind a port forward, a node without slots is more likely one of several than a cluster of its own.
   const isLikelyPartOfLargerCluster =
     servers.length === 1 && (slotCount % SLOT_COUNT > 0 || (slotCount === 0 && !nodes[0]?.host));
-  const hasSentinels = nodes.some(({ intended }) => intended === 'sentinel');
+  const hasSentinels = nodes.some(({ intendedRole: intended }) => intended === 'sentinel');
   const shape = peersById.size > 0 ? 'cluster' : hasSentinels ? 'sentinel' : 'replication';
   return {
     ...identity,
     shape,
-    engine: '',
+    engineId: '',
     spec: undefined,
     state: 'complete',
     nodes,
-    ...(deadSeeds.length > 0 && { silentAddresses: deadSeeds.map(({ name }) => name) }),
+    ...(deadSeeds.length > 0 && { unresponsiveAddresses: deadSeeds.map(({ name }) => name) }),
     ...(peersById.size === 1 &&
       isLikelyPartOfLargerCluster &&
-      !sourceHasAbility(identity, 'members') && { doubt: { about: 'cluster', containers: [] } }),
-    maybeSentinels:
+      !sourceHasAbility(identity, 'members') && {
+        groupingUncertainty: { kind: 'cluster', candidateContainerNames: [] },
+      }),
+    mayHaveSentinels:
       maybeSentinels &&
       shape === 'replication' &&
-      servers.some(({ answer }) => answer.kind === 'data' && !answer.refused),
+      servers.some(({ pollResult }) => pollResult.kind === 'data' && !pollResult.refusedCommand),
     revision: 0,
   };
 }
 
 /** The address by which other servers reach a server. The one that we dial may be our end of a tunnel. */
 function addressUsedByPeers(
-  { pod, address, localAddress, peerReport, liveAnswer }: ServerWithPeerReport,
+  { pod, address, localAddress, peerReport, currentReply }: ServerWithPeerReport,
   clusterPeer: ClusterPeer | undefined,
   servers: readonly ServerWithPeerReport[],
 ): Pick<NodeSnapshot, 'host' | 'port'> {
   if (pod) return { host: pod.ip, port: address.port };
-  if (peerReport && (peerReport.isUp || !liveAnswer)) return { host: peerReport.ip, port: peerReport.port };
-  const view = liveAnswer?.kind === 'data' ? liveAnswer.cluster : undefined;
+  if (peerReport && (peerReport.isUp || !currentReply)) return { host: peerReport.ip, port: peerReport.port };
+  const view = currentReply?.kind === 'data' ? currentReply.cluster : undefined;
   const self = view?.peers.find(({ id }) => id === view.myId) ?? clusterPeer;
   // What a cluster node has in common with peers that miss it is in its nodes.conf, and may be outdated.
   if (self?.ip && self.ip !== peerReport?.ip) return { host: self.ip, port: self.port };
@@ -114,8 +122,8 @@ function addressUsedByPeers(
   const { host, port } = localAddress;
   if (isLocalhost(address.host)) return { host, port };
   const networkPrefixOf = (ip = ''): string => ip.split(/[.:]/, 2).join();
-  const isNetworkInUse = servers.some(({ answer }) =>
-    peerReportsIn(answer).some(({ ip }) => networkPrefixOf(ip) === networkPrefixOf(host)),
+  const isNetworkInUse = servers.some(({ pollResult }) =>
+    peerReportsIn(pollResult).some(({ ip }) => networkPrefixOf(ip) === networkPrefixOf(host)),
   );
   return host && isNetworkInUse ? { host, port } : address;
 }
@@ -126,29 +134,29 @@ function addressUsedByPeers(
  */
 function findDeadSeeds(servers: readonly ServerWithPeerReport[]): ServerWithPeerReport[] {
   const hasCompleteMemberList = servers.some(
-    ({ liveAnswer }) => liveAnswer?.kind === 'sentinel' || liveAnswer?.cluster,
+    ({ currentReply }) => currentReply?.kind === 'sentinel' || currentReply?.cluster,
   );
   if (
     !hasCompleteMemberList ||
-    !servers.some(({ liveAnswer, peerReport }) => !liveAnswer && peerReport?.isUp)
+    !servers.some(({ currentReply, peerReport }) => !currentReply && peerReport?.isUp)
   )
     return [];
   return servers.filter(
-    ({ isSeed, peerReport, lastAnswer, answer, rejectsOurLogin, pod }) =>
+    ({ isSeed, peerReport, lastReply, pollResult, rejectsOurLogin, pod }) =>
       isSeed &&
       !pod &&
       !peerReport &&
-      !lastAnswer &&
+      !lastReply &&
       !rejectsOurLogin &&
-      answer.kind === 'unreachable' &&
-      answer.reason !== 'trust',
+      pollResult.kind === 'unreachable' &&
+      pollResult.reason !== 'trust',
   );
 }
 
 /** Every `host:port` that stands for a member: where it answered, and what the others call it. */
 export function memberAddressesOf(
   member: AddressObservation,
-  { addresses, memberByDuplicate }: ServerGroup<AddressObservation>,
+  { addressesByMember: addresses, memberByDuplicate }: ServerGroup<AddressObservation>,
 ): string[] {
   const observations = [
     member,
@@ -168,15 +176,15 @@ function withPeerReports(group: ServerGroup<AddressObservation>): ServerWithPeer
   const servers = group.members.map((member) => ({
     ...member,
     addresses: memberAddressesOf(member, group),
-    monitors: group.masterNamesBySentinel.get(member) ?? [],
+    monitoredMasterNames: group.masterNamesBySentinel.get(member) ?? [],
   }));
   const serversById = new Map(servers.flatMap((s) => s.ids.map((id) => [id, s] as const)));
   const serversByAddress = new Map(
     servers.flatMap((s) => s.addresses.map((address) => [address, s] as const)),
   );
   const reportsByServer = new Map<AddressObservation, PeerReport[]>();
-  for (const { answer, sentinelHellos = [] } of servers)
-    for (const report of [...peerReportsIn(answer), ...sentinelHellos]) {
+  for (const { pollResult, sentinelHellos = [] } of servers)
+    for (const report of [...peerReportsIn(pollResult), ...sentinelHellos]) {
       const server = serversById.get(report.id ?? '') ?? serversByAddress.get(`${report.ip}:${report.port}`);
       if (server) getOrCreate(reportsByServer, server, () => []).push(report);
     }
@@ -188,47 +196,47 @@ function withPeerReports(group: ServerGroup<AddressObservation>): ServerWithPeer
 
 /** A line of CLUSTER NODES for each id, from a server that answers if there is one. */
 function clusterPeersById(servers: readonly ServerWithPeerReport[]): ReadonlyMap<string, ClusterPeer> {
-  const answeringServers = servers.filter(({ liveAnswer }) => liveAnswer);
+  const answeringServers = servers.filter(({ currentReply }) => currentReply);
   const peers = (answeringServers.length > 0 ? answeringServers : servers).flatMap(
-    ({ lastAnswer }) => (lastAnswer?.kind === 'data' && lastAnswer.cluster?.peers) || [],
+    ({ lastReply }) => (lastReply?.kind === 'data' && lastReply.cluster?.peers) || [],
   );
   return new Map(peers.map((peer) => [peer.id, peer]));
 }
 
-function roleOf({ liveAnswer, lastAnswer, peerReport }: ServerWithPeerReport): NodeSnapshot['intended'] {
+function roleOf({ currentReply, lastReply, peerReport }: ServerWithPeerReport): NodeSnapshot['intendedRole'] {
   const selfReportedRole =
-    lastAnswer && (lastAnswer.kind === 'sentinel' ? 'sentinel' : lastAnswer.replication.role);
-  return (liveAnswer ? selfReportedRole : (peerReport?.role ?? selfReportedRole)) ?? 'replica';
+    lastReply && (lastReply.kind === 'sentinel' ? 'sentinel' : lastReply.replication.role);
+  return (currentReply ? selfReportedRole : (peerReport?.role ?? selfReportedRole)) ?? 'replica';
 }
 
 /** A server that we cannot query counts as unreachable only if its peers do not reach it either. */
-function effectiveAnswerOf(
-  { answer, peerReport, lacksPasswordConsent }: ServerWithPeerReport,
+function effectivePollResultOf(
+  { pollResult, peerReport, lacksPasswordConsent }: ServerWithPeerReport,
   isAnyResponding: boolean,
-): NodeAnswer {
-  if (answer.kind !== 'unreachable' || answer.failure) return answer;
-  const notAsked = (reason: NotAskedReason): NodeAnswer => ({
+): PollResult {
+  if (pollResult.kind !== 'unreachable' || pollResult.failure) return pollResult;
+  const notAsked = (reason: NotAskedReason): PollResult => ({
     kind: 'notAsked',
     reason,
-    cause: answer.cause,
+    cause: pollResult.cause,
   });
-  if (answer.reason === 'auth') return notAsked(lacksPasswordConsent ? 'noConsent' : 'noLogin');
-  if (answer.reason === 'trust') return notAsked('untrusted');
+  if (pollResult.reason === 'auth') return notAsked(lacksPasswordConsent ? 'noConsent' : 'noLogin');
+  if (pollResult.reason === 'trust') return notAsked('untrusted');
   const isCausedByServer =
-    ['timeout', 'loading'].includes(answer.reason) || /^(BUSY|ERR max)/.test(answer.cause);
-  return !isCausedByServer && (peerReport?.isUp || !isAnyResponding) ? notAsked('outOfReach') : answer;
+    ['timeout', 'loading'].includes(pollResult.reason) || /^(BUSY|ERR max)/.test(pollResult.cause);
+  return !isCausedByServer && (peerReport?.isUp || !isAnyResponding) ? notAsked('outOfReach') : pollResult;
 }
 
 /** A port forward ends at the pod's loopback address, where a server that its peers reach need not listen. */
-function effectivePodAnswerOf(
-  { answer, peerReport, pod }: ServerWithPeerReport,
+function effectivePodPollResultOf(
+  { pollResult, peerReport, pod }: ServerWithPeerReport,
   monitors: readonly string[],
-): NodeAnswer {
-  if (answer.kind === 'sentinel')
-    return answer.views.length > 1 ? withViewsOfMasters(answer, monitors) : answer;
+): PollResult {
+  if (pollResult.kind === 'sentinel')
+    return pollResult.masterViews.length > 1 ? withViewsOfMasters(pollResult, monitors) : pollResult;
   const isRefusedInRunningPod =
-    answer.kind === 'unreachable' && answer.reason === 'refused' && pod?.state === 'running';
+    pollResult.kind === 'unreachable' && pollResult.reason === 'refused' && pod?.state === 'running';
   return isRefusedInRunningPod && peerReport?.isUp
-    ? { kind: 'notAsked', reason: 'outOfReach', cause: answer.cause }
-    : answer;
+    ? { kind: 'notAsked', reason: 'outOfReach', cause: pollResult.cause }
+    : pollResult;
 }

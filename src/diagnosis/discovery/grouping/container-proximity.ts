@@ -10,7 +10,7 @@ const DEFAULT_NETWORKS: readonly string[] = ['bridge', 'host', 'none', 'podman']
 
 /** Whether somebody put two containers together: in one network namespace or Compose project, or without Compose in a network of their own. */
 export function areDeployedTogether(a: ContainerNetworking, b: ContainerNetworking): boolean {
-  if (a.facts.id === b.facts.id || (!a.hostNetwork && networkNamespaceOf(a) === networkNamespaceOf(b)))
+  if (a.facts.id === b.facts.id || (!a.usesHostNetwork && networkNamespaceOf(a) === networkNamespaceOf(b)))
     return true;
   if (composeProjectOf(a) !== undefined || composeProjectOf(b) !== undefined)
     return areInSameComposeProject(a, b);

@@ -1,9 +1,9 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { answerWithoutPolling, withViewsOfMasters } from '../../../core/model/answers/node-answers';
+import { pollResultFromContainer, withViewsOfMasters } from '../../../core/model/poll-results/poll-results';
 import type {
   ContainerFacts,
-  NodeAnswer,
   NodeSnapshot,
+  PollResult,
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import type { TopologyShape } from '../../../core/model/spec';
@@ -14,12 +14,12 @@ import { formatPeerAddress } from './peer-finder';
 import { type ContainerObservation, hostPortLeadingTo, networkNamespaceOf } from './server-observation';
 
 interface DiscoveryContext {
-  readonly engine: string;
+  readonly engineId: string;
   /** The addresses of the network interfaces of the engine's host, if they are known. */
   readonly hostAddresses?: readonly string[];
   readonly previousSnapshot: TopologySnapshot | undefined;
   /** The server's latest answer, if it has been queried. */
-  readonly answerOf: (server: ContainerObservation) => NodeAnswer | undefined;
+  readonly pollResultOf: (server: ContainerObservation) => PollResult | undefined;
   /** ms since 1970. */
   readonly now: number;
 }
@@ -27,13 +27,15 @@ interface DiscoveryContext {
 /** Turns a group into a topology like those created here, without the parts that cannot be known. */
 export function toDiscoveredTopology(
   group: ServerGroup,
-  { id, name, doubt }: Pick<TopologySnapshot, 'id' | 'name' | 'doubt'>,
+  { id, name, groupingUncertainty: doubt }: Pick<TopologySnapshot, 'id' | 'name' | 'groupingUncertainty'>,
   context: DiscoveryContext,
 ): TopologySnapshot {
   const members = [...group.members].sort(
     (a, b) => sortRank(a) - sortRank(b) || compareNames(a.name, b.name),
   );
-  const missing = [...group.missing].sort((a, b) => compareNames(formatPeerAddress(a), formatPeerAddress(b)));
+  const missing = [...group.missingPeers].sort((a, b) =>
+    compareNames(formatPeerAddress(a), formatPeerAddress(b)),
+  );
   const roles = assignRoles(group, [...members, ...missing]);
   const nodes = [
     ...members.map((server) => toMemberNode(server, group, id, context)),
@@ -44,12 +46,12 @@ export function toDiscoveredTopology(
     name,
     origin: 'discovered',
     shape: shapeOf(group),
-    engine: context.engine,
+    engineId: context.engineId,
     spec: undefined,
     state: 'complete',
     nodes,
-    hostAddresses: inferHostAddresses(members, context.hostAddresses ?? []),
-    ...(doubt && { doubt }),
+    engineHostAddresses: inferHostAddresses(members, context.hostAddresses ?? []),
+    ...(doubt && { groupingUncertainty: doubt }),
     revision: (context.previousSnapshot?.revision ?? 0) + 1,
   };
 }
@@ -58,13 +60,13 @@ const sortRank = ({ kind }: ContainerObservation) => (kind === 'sentinel' ? 1 : 
 
 const compareNames = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
 
-function shapeOf({ members, missing }: ServerGroup): TopologyShape {
+function shapeOf({ members, missingPeers: missing }: ServerGroup): TopologyShape {
   if (members.some((s) => s.kind === 'cluster')) return 'cluster';
   const hasSentinels = [...members, ...missing].some((m) => m.kind === 'sentinel');
   return hasSentinels ? 'sentinel' : 'replication';
 }
 
-type NodeWithoutRole = Omit<NodeSnapshot, 'intended' | 'shard' | 'index'>;
+type NodeWithoutRole = Omit<NodeSnapshot, 'intendedRole' | 'shard' | 'index'>;
 
 function toMemberNode(
   server: ContainerObservation,
@@ -72,33 +74,35 @@ function toMemberNode(
   topologyId: string,
   context: DiscoveryContext,
 ): NodeWithoutRole {
-  const { row, port } = server;
+  const { container: row, port } = server;
   const id = `${topologyId}/${server.id}`;
   const monitors = server.kind === 'sentinel' ? (group.masterNamesBySentinel.get(server) ?? []) : undefined;
   const facts = usesSharedLoopback(group) ? withLoopbackAddress(row.facts) : row.facts;
-  const addresses = [...(group.addresses.get(server) ?? [])].filter((a) => a !== `${facts.ip}:${port}`);
+  const addresses = [...(group.addressesByMember.get(server) ?? [])].filter(
+    (a) => a !== `${facts.ip}:${port}`,
+  );
   const previousNode = context.previousSnapshot?.nodes.find((n) => n.id === id);
-  const answerFromContainerState = answerWithoutPolling(row.facts, previousNode?.answer, context.now);
-  const latestAnswer = context.answerOf(server) ?? server.liveAnswer;
+  const resultFromContainerState = pollResultFromContainer(row.facts, previousNode?.pollResult, context.now);
+  const latestPollResult = context.pollResultOf(server) ?? server.currentReply;
   return {
     id,
     name: server.name,
     port,
     container: { ...facts, publishedPort: hostPortLeadingTo(row, port) },
-    ...(addresses.length > 0 ? { addresses } : {}),
-    ...(monitors ? { monitors } : {}),
+    ...(addresses.length > 0 ? { otherAddresses: addresses } : {}),
+    ...(monitors ? { monitoredMasterNames: monitors } : {}),
     ...(server.tls ? { tls: server.tls } : {}),
-    answer:
-      answerFromContainerState ??
-      (latestAnswer ? withViewsOfMasters(latestAnswer, monitors) : { kind: 'pending' }),
+    pollResult:
+      resultFromContainerState ??
+      (latestPollResult ? withViewsOfMasters(latestPollResult, monitors) : { kind: 'pending' }),
   };
 }
 
 /** Whether containers share one network namespace and know each other there by a loopback address. */
 const usesSharedLoopback = memoizeByObject(
-  ({ members, addresses }: ServerGroup): boolean =>
-    members.some(({ row }) => row.networkContainerId !== undefined && !row.hostNetwork) &&
-    new Set(members.map(({ row }) => networkNamespaceOf(row))).size === 1 &&
+  ({ members, addressesByMember: addresses }: ServerGroup): boolean =>
+    members.some(({ container: row }) => row.networkContainerId !== undefined && !row.usesHostNetwork) &&
+    new Set(members.map(({ container: row }) => networkNamespaceOf(row))).size === 1 &&
     members.some((s) => [...(addresses.get(s) ?? [])].some((one) => isLocalhost(one.replace(/:\d+$/, '')))),
 );
 
@@ -106,20 +110,20 @@ const usesSharedLoopback = memoizeByObject(
 const withLoopbackAddress = (facts: ContainerFacts): ContainerFacts => ({
   ...facts,
   ip: '127.0.0.1',
-  sharedNetwork: facts.sharedNetwork ?? { holder: facts.name, ip: facts.ip },
+  sharedNetwork: facts.sharedNetwork ?? { holderName: facts.name, ip: facts.ip },
 });
 
 /** A node that others mention but that has no container here. It is shown, but no actions are available. */
 function toExternalNode(peer: MissingPeer, topologyId: string): NodeWithoutRole {
   const name = formatPeerAddress(peer);
-  const answer: NodeAnswer = { kind: 'notAsked', reason: 'elsewhere' };
-  return { id: `${topologyId}/${name}`, name, host: peer.ip, port: peer.port, answer };
+  const pollResult: PollResult = { kind: 'notAsked', reason: 'elsewhere' };
+  return { id: `${topologyId}/${name}`, name, host: peer.ip, port: peer.port, pollResult };
 }
 
 /** A node's role and shard in a discovered topology. No plan exists, so they are derived from the nodes' answers. */
-type AssignedRole = Pick<NodeSnapshot, 'intended' | 'shard'>;
+type AssignedRole = Pick<NodeSnapshot, 'intendedRole' | 'shard'>;
 
-const DEFAULT_ROLE: AssignedRole = { intended: 'replica', shard: 0 };
+const DEFAULT_ROLE: AssignedRole = { intendedRole: 'replica', shard: 0 };
 
 type MemberOrMissingPeer = ContainerObservation | MissingPeer;
 
@@ -128,17 +132,17 @@ function assignRoles(
   group: ServerGroup,
   orderedNodes: readonly MemberOrMissingPeer[],
 ): readonly AssignedRole[] {
-  const peers = group.members.flatMap(({ liveAnswer }) =>
-    liveAnswer?.kind === 'data' && liveAnswer.cluster ? liveAnswer.cluster.peers : [],
+  const peers = group.members.flatMap(({ currentReply }) =>
+    currentReply?.kind === 'data' && currentReply.cluster ? currentReply.cluster.peers : [],
   );
   if (peers.length === 0) return assignReplicationRoles(orderedNodes);
   const idOf = (m: MemberOrMissingPeer) =>
-    'row' in m ? m.ids.find((id) => peers.some((p) => p.id === id)) : m.id;
+    'container' in m ? m.ids.find((id) => peers.some((p) => p.id === id)) : m.id;
   const shardIndexByMasterId = new Map<string, number>();
   return orderedNodes.map((member) => {
     const id = idOf(member);
     const selfReportedView =
-      'row' in member && member.liveAnswer?.kind === 'data' ? member.liveAnswer.cluster : undefined;
+      'container' in member && member.currentReply?.kind === 'data' ? member.currentReply.cluster : undefined;
     // A node's own view of itself takes precedence over the views of others.
     const clusterPeer =
       selfReportedView?.peers.find((p) => p.id === selfReportedView.myId) ?? peers.find((p) => p.id === id);
@@ -147,7 +151,7 @@ function assignRoles(
       shardIndexByMasterId.set(shardMasterId, shardIndexByMasterId.size);
     const hasFailedWithoutSlots = clusterPeer?.flags.includes('fail') && clusterPeer.slots.length === 0;
     return {
-      intended: clusterPeer && !clusterPeer.masterId && !hasFailedWithoutSlots ? 'master' : 'replica',
+      intendedRole: clusterPeer && !clusterPeer.masterId && !hasFailedWithoutSlots ? 'master' : 'replica',
       shard: shardIndexByMasterId.get(shardMasterId),
     };
   });
@@ -160,12 +164,14 @@ function assignRoles(
 function assignReplicationRoles(orderedNodes: readonly MemberOrMissingPeer[]): AssignedRole[] {
   const isSentinel = (m: MemberOrMissingPeer) => m.kind === 'sentinel';
   const reportsMasterRole = (m: MemberOrMissingPeer) =>
-    'row' in m && m.liveAnswer?.kind === 'data' && m.liveAnswer.replication.role === 'master';
-  const firstSilentNode = orderedNodes.find((m) => !isSentinel(m) && !('row' in m && m.liveAnswer));
-  const presumedMaster = orderedNodes.some(reportsMasterRole) ? undefined : firstSilentNode;
+    'container' in m && m.currentReply?.kind === 'data' && m.currentReply.replication.role === 'master';
+  const firstUnresponsiveNode = orderedNodes.find(
+    (m) => !isSentinel(m) && !('container' in m && m.currentReply),
+  );
+  const presumedMaster = orderedNodes.some(reportsMasterRole) ? undefined : firstUnresponsiveNode;
   return orderedNodes.map((m) =>
     isSentinel(m)
-      ? { intended: 'sentinel', shard: undefined }
-      : { intended: reportsMasterRole(m) || m === presumedMaster ? 'master' : 'replica', shard: 0 },
+      ? { intendedRole: 'sentinel', shard: undefined }
+      : { intendedRole: reportsMasterRole(m) || m === presumedMaster ? 'master' : 'replica', shard: 0 },
   );
 }

@@ -22,7 +22,7 @@ import {
 import { type MissingPeerMention, refersToFormerReplicaPort, referToSameMissingPeer } from './missing-peers';
 import { formatPeerAddress, PeerFinder } from './peer-finder';
 import { type PeerReference, peerReferencesIn, sentinelMentionsIn } from './peer-references';
-import { discardAnswersOfUnrelatedServers, findDuplicateObservations } from './same-server';
+import { discardRepliesOfUnrelatedServers, findDuplicateObservations } from './same-server';
 import {
   type ContainerObservation,
   isInContainer,
@@ -42,18 +42,18 @@ export interface MissingPeer extends Pick<PeerReference, 'ip' | 'port' | 'hostna
 export interface ServerGroup<S extends ServerObservation = ContainerObservation> {
   /** Each server once, by its most direct route. */
   readonly members: readonly S[];
-  readonly missing: readonly MissingPeer[];
+  readonly missingPeers: readonly MissingPeer[];
   /** For each sentinel, the names under which it monitors this group's master. */
   readonly masterNamesBySentinel: ReadonlyMap<ServerObservation, readonly string[]>;
   /** For each member, every `ip:port` that others use for it. */
-  readonly addresses: ReadonlyMap<ServerObservation, ReadonlySet<string>>;
+  readonly addressesByMember: ReadonlyMap<ServerObservation, ReadonlySet<string>>;
   /** The other observations of its members, each with the member that it leads to. */
   readonly memberByDuplicate: ReadonlyMap<S, S>;
 }
 
 interface GroupDraft {
   readonly members: Set<ServerObservation>;
-  readonly missing: Map<string, MissingPeer>;
+  readonly missingPeers: Map<string, MissingPeer>;
   readonly masterNamesBySentinel: Map<ServerObservation, Set<string>>;
 }
 
@@ -72,7 +72,7 @@ export function groupServers<S extends ServerObservation>(
 ): ServerGroup<S>[] {
   // Every member is one of the observations, or a copy of one.
   return new ServerGrouper(
-    discardAnswersOfUnrelatedServers(observations),
+    discardRepliesOfUnrelatedServers(observations),
     hostAddresses,
   ).buildGroups() as ServerGroup<S>[];
 }
@@ -83,7 +83,7 @@ const isIpAndPort = (address: string): boolean => /^[\d.]+:/.test(address);
 
 /** A running container in which nothing answers may just not listen on TCP. */
 const hasCrashedAndStopped = (server: ContainerObservation) =>
-  hasServerCrashed(server) && server.row.facts.state !== 'running';
+  hasServerCrashed(server) && server.container.facts.state !== 'running';
 
 class ServerGrouper {
   readonly #groupSets = new DisjointSets();
@@ -120,11 +120,11 @@ class ServerGrouper {
       if (s.notRunSinceDiscovery) this.#joinConfiguredMaster(s);
     for (const s of dataNodes) this.#joinPeersWithoutAddress(s);
     this.#joinIntendedClusters(dataNodes.filter(isInContainer));
-    this.#keepSilentInLastGroup(dataNodes);
+    this.#keepUnresponsiveInLastGroup(dataNodes);
     for (const server of this.#servers) {
       const masterKeys = monitoredMasters.filter(({ sentinel }) => sentinel === server).map(({ key }) => key);
       this.#joinExplicitGroup(server, masterKeys);
-      if (server.row) this.#joinLockedInSameContainer(server, masterKeys);
+      if (server.container) this.#joinLockedInSameContainer(server, masterKeys);
     }
     const drafts = this.#createDrafts(dataNodes);
     for (const { sentinel, name, key, otherSentinels } of monitoredMasters) {
@@ -148,11 +148,11 @@ class ServerGrouper {
     for (const draft of drafts.values()) this.#matchMissingToStopped(draft);
     return [...drafts.values()]
       .filter(({ members }) => [...members].some((s) => !s.isCreatedByUs))
-      .map(({ members, missing, masterNamesBySentinel }) => ({
+      .map(({ members, missingPeers: missing, masterNamesBySentinel }) => ({
         members: [...members],
-        missing: [...missing.values()],
+        missingPeers: [...missing.values()],
         masterNamesBySentinel: new Map([...masterNamesBySentinel].map(([s, names]) => [s, [...names]])),
-        addresses: this.#peerFinder.addressesByServer,
+        addressesByMember: this.#peerFinder.addressesByServer,
         memberByDuplicate: new Map([...this.#duplicates].filter(([, server]) => members.has(server))),
       }));
   }
@@ -163,18 +163,18 @@ class ServerGrouper {
    */
   #joinExplicitGroup(server: ServerObservation, masterKeys: readonly string[]): void {
     if (server.explicitGroupKey === undefined) return;
-    const keys = [keyOf(server), ...(server.row && masterKeys.length > 1 ? [] : masterKeys)];
+    const keys = [keyOf(server), ...(server.container && masterKeys.length > 1 ? [] : masterKeys)];
     for (const key of keys) this.#groupSets.union(key, `together ${server.explicitGroupKey}`);
   }
 
   /** A server that rejects our login, and that no other mentions, belongs with a sentinel in its own container. */
-  #joinLockedInSameContainer({ row }: ContainerObservation, masterKeys: readonly string[]): void {
+  #joinLockedInSameContainer({ container: row }: ContainerObservation, masterKeys: readonly string[]): void {
     const masterKey = onlyItem(masterKeys);
     if (masterKey === undefined) return;
     for (const server of this.#containerServers)
       if (
         server.rejectsOurLogin &&
-        server.row.facts.id === row.facts.id &&
+        server.container.facts.id === row.facts.id &&
         !this.#peerFinder.referencedServers.has(server)
       )
         this.#joinIfRelated(keyOf(server), masterKey);
@@ -182,8 +182,8 @@ class ServerGrouper {
 
   /** Joins a data node with the peers it mentions. */
   #joinReferencedPeers(server: ServerObservation, isIncluded: (reference: PeerReference) => boolean): void {
-    if (!server.liveAnswer || server.isCreatedByUs) return;
-    for (const reference of peerReferencesIn(server.liveAnswer).filter(isIncluded))
+    if (!server.currentReply || server.isCreatedByUs) return;
+    for (const reference of peerReferencesIn(server.currentReply).filter(isIncluded))
       this.#joinIfRelated(keyOf(server), this.#resolveReferenceKey(reference, server));
   }
 
@@ -215,10 +215,10 @@ class ServerGrouper {
       configuredMaster && isIpAddress(configuredMaster.ip) ? areInSameComposeProject : areDeployedTogether;
     if (!master) return;
     const wereLinked =
-      master.liveAnswer &&
-      server.liveAnswer &&
-      shareReplicationHistory({ answer: master.liveAnswer }, { answer: server.liveAnswer });
-    if (!(notRunSinceDiscovery || wereLinked || areRelated(master.row, server.row))) return;
+      master.currentReply &&
+      server.currentReply &&
+      shareReplicationHistory({ pollResult: master.currentReply }, { pollResult: server.currentReply });
+    if (!(notRunSinceDiscovery || wereLinked || areRelated(master.container, server.container))) return;
     if (
       notRunSinceDiscovery &&
       master.notRunSinceDiscovery &&
@@ -230,7 +230,7 @@ class ServerGrouper {
     // The command of a silent server proves nothing new about another silent server, so both also stay with their last
     // group.
     for (const member of [server, master])
-      if (server.liveAnswer || master.liveAnswer || member.lastTopologyId === undefined)
+      if (server.currentReply || master.currentReply || member.lastTopologyId === undefined)
         this.#peerFinder.referencedServers.add(member);
   }
 
@@ -242,7 +242,7 @@ class ServerGrouper {
     const reference: PeerReference = { kind: 'master', id: '', ...address };
     const peer = this.#peerFinder.find(reference, reporter);
     // An address that leads back to the server, as 127.0.0.1 does, names no master.
-    if (peer?.row && peer !== reporter) return peer;
+    if (peer?.container && peer !== reporter) return peer;
     const intendedMaster = hasServerCrashed(reporter)
       ? this.#findIntendedMaster(reference, reporter)
       : undefined;
@@ -254,10 +254,10 @@ class ServerGrouper {
     reference: PeerReference,
     reporter: ServerObservation,
   ): ContainerObservation | undefined {
-    if (!reporter.row || this.#peerFinder.findByAddress(reference, reporter)) return undefined;
+    if (!reporter.container || this.#peerFinder.findByAddress(reference, reporter)) return undefined;
     const wasAtAddress = (s: ContainerObservation) =>
       isStoppedWithoutAddress(s) &&
-      areInSameComposeProject(s.row, reporter.row) &&
+      areInSameComposeProject(s.container, reporter.container) &&
       this.#peerFinder.addressesByServer.get(s)?.has(formatPeerAddress(reference));
     const server =
       this.#containerServers.find(wasAtAddress) ??
@@ -267,14 +267,14 @@ class ServerGrouper {
     const otherAddresses = [...(this.#peerFinder.addressesByServer.get(server) ?? [])].filter(
       (a) => a !== formatPeerAddress(reference),
     );
-    return server.row.hostNetwork || !otherAddresses.some(isIpAndPort) ? server : undefined;
+    return server.container.usesHostNetwork || !otherAddresses.some(isIpAndPort) ? server : undefined;
   }
 
   /** A cluster node drops a peer's address if it finds another node there, but still lists its id. */
   #joinPeersWithoutAddress(server: ServerObservation): void {
     const peers =
-      server.liveAnswer?.kind === 'data' && !server.isCreatedByUs
-        ? (server.liveAnswer.cluster?.peers ?? [])
+      server.currentReply?.kind === 'data' && !server.isCreatedByUs
+        ? (server.currentReply.cluster?.peers ?? [])
         : [];
     for (const { id } of peers.filter(({ flags }) => flags.includes('noaddr'))) {
       const peer = this.#peerFinder.findById(id);
@@ -287,7 +287,7 @@ class ServerGrouper {
   #joinIntendedClusters(dataNodes: readonly ContainerObservation[]): void {
     const clusterOf = (server: ContainerObservation) => this.#groupSets.root(keyOf(server));
     const pairs = dataNodes
-      .filter((node) => node.liveAnswer || !this.#peerFinder.referencedServers.has(node))
+      .filter((node) => node.currentReply || !this.#peerFinder.referencedServers.has(node))
       .flatMap((node) => findIntendedClusterPeers(node, dataNodes, clusterOf).map((peer) => ({ node, peer })))
       .filter(({ peer }) => !peer.rejectsOurLogin || !this.#peerFinder.referencedServers.has(peer));
     for (const { node, peer } of pairs) {
@@ -299,24 +299,26 @@ class ServerGrouper {
   /** The masters a sentinel monitors. Joins all servers that it assigns to the same master. */
   #joinMonitoredServers(sentinel: ServerObservation) {
     if (sentinel.isCreatedByUs) return [];
-    if (!sentinel.liveAnswer) return sentinel.row ? this.#findConfiguredMonitors(sentinel) : [];
-    return sentinelMentionsIn(sentinel.liveAnswer).map(({ name, data: [master, ...replicas], sentinels }) => {
-      const key = this.#resolveReferenceKey(master, sentinel);
-      // A file with a wrong master, such as one from another machine, also lists replicas that were never here.
-      const hasWrongMaster =
-        master.id === '' &&
-        !this.#peerFinder.find(master, sentinel) &&
-        this.#servers.some((s) => s.liveAnswer && keyOf(s) === key);
-      for (const replica of replicas)
-        if (!hasWrongMaster || this.#peerFinder.find(replica, sentinel))
-          this.#joinIfRelated(key, this.#resolveReferenceKey(replica, sentinel));
-      return { sentinel, name, key, otherSentinels: sentinels };
-    });
+    if (!sentinel.currentReply) return sentinel.container ? this.#findConfiguredMonitors(sentinel) : [];
+    return sentinelMentionsIn(sentinel.currentReply).map(
+      ({ name, data: [master, ...replicas], sentinels }) => {
+        const key = this.#resolveReferenceKey(master, sentinel);
+        // A file with a wrong master, such as one from another machine, also lists replicas that were never here.
+        const hasWrongMaster =
+          master.id === '' &&
+          !this.#peerFinder.find(master, sentinel) &&
+          this.#servers.some((s) => s.currentReply && keyOf(s) === key);
+        for (const replica of replicas)
+          if (!hasWrongMaster || this.#peerFinder.find(replica, sentinel))
+            this.#joinIfRelated(key, this.#resolveReferenceKey(replica, sentinel));
+        return { sentinel, name, key, otherSentinels: sentinels };
+      },
+    );
   }
 
   /** For a sentinel that is not running, the masters in its file that are present. */
   #findConfiguredMonitors(sentinel: ContainerObservation) {
-    return (sentinel.configuredMonitors ?? []).flatMap(({ name, ip, port }) => {
+    return (sentinel.configuredMonitoredMasters ?? []).flatMap(({ name, ip, port }) => {
       const master = this.#findConfiguredMaster({ ip, port, name }, sentinel);
       return master ? [{ sentinel, name, key: keyOf(master), otherSentinels: [] }] : [];
     });
@@ -326,7 +328,7 @@ class ServerGrouper {
   #resolveReferenceKey(reference: PeerReference, reporter: ServerObservation): string {
     const server = this.#peerFinder.find(reference, reporter);
     const intendedMaster =
-      (!server || server === reporter) && reporter.row && this.#findIntendedMaster(reference, reporter);
+      (!server || server === reporter) && reporter.container && this.#findIntendedMaster(reference, reporter);
     if (intendedMaster) return keyOf(intendedMaster);
     // A replica may announce the address of its master, which is then no further server.
     if (
@@ -338,16 +340,16 @@ class ServerGrouper {
     const referencedServer =
       server ??
       (reference.kind === 'replica' && reference.gone && this.#findStoppedServer(reference, reporter));
-    if (!referencedServer) return this.#addMissingPeer({ reference, from: reporter });
+    if (!referencedServer) return this.#addMissingPeer({ reference, reporter });
     this.#peerFinder.addReference(referencedServer, reference);
     return keyOf(referencedServer);
   }
 
   #addMissingPeer(mention: MissingPeerMention): string {
-    const { reference, from: reporter } = mention;
+    const { reference, reporter } = mention;
     // A loopback address refers to a different place in each container, and on each machine.
-    const loopbackScope = reporter.row
-      ? networkNamespaceOf(reporter.row)
+    const loopbackScope = reporter.container
+      ? networkNamespaceOf(reporter.container)
       : hostToDial(reference.ip, reporter.address);
     const address = `missing ${formatPeerAddress(reference)} ${isLocalhost(reference.ip) ? loopbackScope : ''}`;
     const earlierMentions = getOrCreate(this.#missingMentions, address, () => []);
@@ -364,10 +366,10 @@ class ServerGrouper {
     reporter: ContainerObservation,
   ): ContainerObservation | undefined {
     // A sentinel in TILT mode does not notice that its master has stopped.
-    const isInTilt = reporter.liveAnswer?.kind === 'sentinel' && reporter.liveAnswer.tilt;
+    const isInTilt = reporter.currentReply?.kind === 'sentinel' && reporter.currentReply.isInTilt;
     if (reference.kind !== 'master' || (reference.connected && !isInTilt)) return undefined;
     // A server that the sentinel still knows, maybe under another name, is not the master that it is missing.
-    const serversListedBySentinel = (reporter.liveAnswer ? sentinelMentionsIn(reporter.liveAnswer) : [])
+    const serversListedBySentinel = (reporter.currentReply ? sentinelMentionsIn(reporter.currentReply) : [])
       .flatMap(({ data: dataNodes }) => dataNodes)
       .flatMap((peer) => this.#peerFinder.find(peer, reporter) ?? []);
     const candidates = this.#containerServers.filter((s) => !serversListedBySentinel.includes(s));
@@ -389,9 +391,10 @@ class ServerGrouper {
   }
 
   /** Keeps servers that do not respond, or are cut off, in the group where they were last seen. */
-  #keepSilentInLastGroup(dataNodes: readonly ServerObservation[]): void {
+  #keepUnresponsiveInLastGroup(dataNodes: readonly ServerObservation[]): void {
     for (const server of dataNodes) {
-      const isResponding = server.liveAnswer && server.row?.facts.cutOffFrom === undefined;
+      const isResponding =
+        server.currentReply && server.container?.facts.disconnectedFromNetwork === undefined;
       if (
         isResponding ||
         server.isCreatedByUs ||
@@ -402,7 +405,7 @@ class ServerGrouper {
       const wasInSameGroup = (s: ServerObservation) =>
         s !== server && s.lastTopologyId === server.lastTopologyId;
       const formerPeer =
-        dataNodes.find((s) => wasInSameGroup(s) && s.liveAnswer) ?? dataNodes.find(wasInSameGroup);
+        dataNodes.find((s) => wasInSameGroup(s) && s.currentReply) ?? dataNodes.find(wasInSameGroup);
       if (formerPeer) this.#groupSets.union(keyOf(server), keyOf(formerPeer));
     }
   }
@@ -410,11 +413,11 @@ class ServerGrouper {
   #createDrafts(dataNodes: readonly ServerObservation[]): Map<string, GroupDraft> {
     const drafts = new Map<string, GroupDraft>();
     for (const s of dataNodes)
-      if (!this.#isUnclaimedSilentServer(s)) this.#draftFor(drafts, keyOf(s)).members.add(s);
+      if (!this.#isUnclaimedUnresponsiveServer(s)) this.#draftFor(drafts, keyOf(s)).members.add(s);
     for (const [address, mentions] of this.#missingMentions)
-      for (const { key, reference, from: reporter } of mentions)
+      for (const { key, reference, reporter } of mentions)
         if (!refersToFormerReplicaPort(reference, this.#containerServers))
-          this.#draftFor(drafts, key).missing.set(address, {
+          this.#draftFor(drafts, key).missingPeers.set(address, {
             ...reference,
             kind: 'data',
             mentionedBy: reporter,
@@ -425,28 +428,28 @@ class ServerGrouper {
   #draftFor(drafts: Map<string, GroupDraft>, key: string): GroupDraft {
     return getOrCreate(drafts, this.#groupSets.root(key), () => ({
       members: new Set(),
-      missing: new Map(),
+      missingPeers: new Map(),
       masterNamesBySentinel: new Map(),
     }));
   }
 
   /** Whether nothing shows that a silent server is part of a topology. */
-  #isUnclaimedSilentServer(server: ServerObservation): boolean {
-    if (server.liveAnswer || this.#peerFinder.referencedServers.has(server)) return false;
-    if (server.row)
+  #isUnclaimedUnresponsiveServer(server: ServerObservation): boolean {
+    if (server.currentReply || this.#peerFinder.referencedServers.has(server)) return false;
+    if (server.container)
       return (
         server.notRunSinceDiscovery === true &&
         (server.lastTopologyId ?? server.explicitGroupKey) === undefined &&
         !hasCrashedAndStopped(server)
       );
-    if (!this.#servers.some(({ liveAnswer }) => liveAnswer)) return false;
-    if (server.isSeed) return server.isShared === true;
+    if (!this.#servers.some(({ currentReply }) => currentReply)) return false;
+    if (server.isSeed) return server.isLoadBalanced === true;
     // A master forgets a replica that has died or was promoted. A cluster forgets only what was removed.
-    return !server.lastAnswer || server.kind === 'cluster';
+    return !server.lastReply || server.kind === 'cluster';
   }
 
   /** A missing peer is the member that has stopped and lost its address, if neither could be another. */
-  #matchMissingToStopped({ members, missing }: GroupDraft): void {
+  #matchMissingToStopped({ members, missingPeers: missing }: GroupDraft): void {
     const peers = [...missing].filter(([, { ip }]) => isIpAddress(ip) && !isLocalhost(ip));
     const hasNoAddress = (s: ContainerObservation) =>
       isStoppedWithoutAddress(s) && ![...(this.#peerFinder.addressesByServer.get(s) ?? [])].some(isIpAndPort);
@@ -468,7 +471,7 @@ class ServerGrouper {
       this.#peerFinder.addReference(sentinel, reference);
       draft.members.add(sentinel);
     } else {
-      draft.missing.set(`sentinel ${formatPeerAddress(reference)}`, {
+      draft.missingPeers.set(`sentinel ${formatPeerAddress(reference)}`, {
         ...reference,
         kind: 'sentinel',
         mentionedBy: reporter,
@@ -478,7 +481,7 @@ class ServerGrouper {
 
   /** A data node does not list its sentinels, but they publish their hello messages through it. */
   #addSentinelsFromHellos(drafts: Map<string, GroupDraft>, server: ServerObservation): void {
-    for (const { ip, port, id = '' } of server.row ? [] : (server.sentinelHellos ?? []))
+    for (const { ip, port, id = '' } of server.container ? [] : (server.sentinelHellos ?? []))
       this.#addSentinel(this.#draftFor(drafts, keyOf(server)), server, { kind: 'sentinel', id, ip, port });
   }
 
@@ -490,24 +493,25 @@ class ServerGrouper {
     const groupedServers = new Set([...drafts.values()].flatMap(({ members }) => [...members]));
     const sentinels = this.#servers.filter((s) => s.kind === 'sentinel' && !s.isCreatedByUs);
     for (const sentinel of sentinels.filter(
-      (s) => s.explicitGroupKey !== undefined && !this.#isUnclaimedSilentServer(s),
+      (s) => s.explicitGroupKey !== undefined && !this.#isUnclaimedUnresponsiveServer(s),
     ))
       this.#draftFor(drafts, keyOf(sentinel)).members.add(sentinel);
     for (const sentinel of sentinels.filter(isInContainer)) {
       if (groupedServers.has(sentinel) || sentinel.explicitGroupKey !== undefined) continue;
       const master =
-        (sentinel.liveAnswer || sentinel.rejectsOurLogin || hasServerCrashed(sentinel)) &&
+        (sentinel.currentReply || sentinel.rejectsOurLogin || hasServerCrashed(sentinel)) &&
         findProjectMaster(sentinel, this.#containerServers);
       const masterDraft = master && drafts.get(this.#groupSets.root(keyOf(master)));
-      if (masterDraft && !sentinel.configuredMonitors?.length) {
+      if (masterDraft && !sentinel.configuredMonitoredMasters?.length) {
         masterDraft.members.add(sentinel);
         continue;
       }
       // If a sentinel has not run since it was discovered and its master is not here either, its file may be long
       // outdated.
-      const hasJustFailed = hasCrashedAndStopped(sentinel) && composeProjectOf(sentinel.row) === undefined;
+      const hasJustFailed =
+        hasCrashedAndStopped(sentinel) && composeProjectOf(sentinel.container) === undefined;
       if (
-        !sentinel.liveAnswer &&
+        !sentinel.currentReply &&
         !sentinel.rejectsOurLogin &&
         sentinel.lastTopologyId === undefined &&
         !hasJustFailed

@@ -11,12 +11,12 @@ import { type ContainerObservation, replicationStateOf } from './server-observat
  * Whether a group may be a fragment, and which containers may be the rest. The evidence is too weak to merge them, but
  * a verdict or a repair that ignored them could be wrong.
  */
-export function findGroupingDoubt(
+export function findGroupingUncertainty(
   group: ServerGroup,
   groups: readonly ServerGroup[],
 ): GroupingUncertainty | undefined {
-  if (hasFixedMembers(group)) return undefined;
-  const otherGroups = groups.filter((other) => other !== group && !hasFixedMembers(other));
+  if (hasExplicitMembership(group)) return undefined;
+  const otherGroups = groups.filter((other) => other !== group && !hasExplicitMembership(other));
   return (
     findMissingClusterPeersDoubt(group, otherGroups) ??
     findMissingMasterDoubt(group, otherGroups) ??
@@ -25,22 +25,22 @@ export function findGroupingDoubt(
   );
 }
 
-const hasFixedMembers = ({ members }: ServerGroup): boolean =>
+const hasExplicitMembership = ({ members }: ServerGroup): boolean =>
   members.some((s) => s.isCreatedByUs || s.explicitGroupKey !== undefined);
 
 const containerNamesOf = (servers: readonly ContainerObservation[]): string[] =>
-  [...new Set(servers.map(({ row }) => row.facts.name))].sort((a, b) =>
+  [...new Set(servers.map(({ container: row }) => row.facts.name))].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );
 
 const toGroupingDoubt = (
-  about: GroupingUncertainty['about'],
+  about: GroupingUncertainty['kind'],
   servers: readonly ContainerObservation[],
 ): GroupingUncertainty | undefined =>
-  servers.length > 0 ? { about, containers: containerNamesOf(servers) } : undefined;
+  servers.length > 0 ? { kind: about, candidateContainerNames: containerNamesOf(servers) } : undefined;
 
 const shareNetworkOrProject = (a: ContainerObservation, b: ContainerObservation): boolean =>
-  haveCommonNetwork(a.row, b.row) || areInSameComposeProject(a.row, b.row);
+  haveCommonNetwork(a.container, b.container) || areInSameComposeProject(a.container, b.container);
 
 const isMaster = (s: ContainerObservation): boolean =>
   s.kind === 'data' && replicationStateOf(s)?.role === 'master';
@@ -50,15 +50,15 @@ function findMissingClusterPeersDoubt(
   otherGroups: readonly ServerGroup[],
 ): GroupingUncertainty | undefined {
   const node = onlyItem(members);
-  if (node?.liveAnswer?.kind !== 'data' || !isLoneClusterNode(node)) return undefined;
+  if (node?.currentReply?.kind !== 'data' || !isLoneClusterNode(node)) return undefined;
   const nearbyNodes = otherGroups
     .flatMap((other) => other.members)
     .filter((s) => s.kind === 'cluster' && shareNetworkOrProject(s, node));
   const loneNodes = nearbyNodes.filter(isLoneClusterNode);
   const similarlyNamedNodes = nearbyNodes.filter((s) => serverNameStemOf(s) === serverNameStemOf(node));
   const containers = containerNamesOf(similarlyNamedNodes.length > 0 ? similarlyNamedNodes : loneNodes);
-  return containers.length > 0 || node.liveAnswer.cluster?.slotsAssigned
-    ? { about: 'cluster', containers }
+  return containers.length > 0 || node.currentReply.cluster?.slotsAssigned
+    ? { kind: 'cluster', candidateContainerNames: containers }
     : undefined;
 }
 
@@ -69,13 +69,13 @@ function findMissingMasterDoubt(
   const replicas = members.filter((s) => s.kind === 'data');
   const isDisconnectedReplica = (s: ContainerObservation): boolean => {
     const replication = replicationStateOf(s);
-    return replication?.role === 'replica' && replication.link === 'down';
+    return replication?.role === 'replica' && replication.linkStatus === 'down';
   };
   if (!replicas.every(isDisconnectedReplica)) return undefined;
   const couldBeMasterOf = (master: ContainerObservation, replica: ContainerObservation): boolean =>
-    master.liveAnswer !== undefined &&
-    replica.liveAnswer !== undefined &&
-    (shareReplicationHistory({ answer: master.liveAnswer }, { answer: replica.liveAnswer }) ||
+    master.currentReply !== undefined &&
+    replica.currentReply !== undefined &&
+    (shareReplicationHistory({ pollResult: master.currentReply }, { pollResult: replica.currentReply }) ||
       (shareNetworkOrProject(master, replica) && serverNameStemOf(master) === serverNameStemOf(replica)));
   const masters = otherGroups.flatMap((other) => other.members).filter(isMaster);
   return toGroupingDoubt(
@@ -113,16 +113,16 @@ function findMissingReplicaDoubt(
   group: ServerGroup,
   otherGroups: readonly ServerGroup[],
 ): GroupingUncertainty | undefined {
-  const isEmptyAndAlone = ({ members, missing }: ServerGroup): boolean => {
-    const liveAnswer = onlyItem(members)?.liveAnswer;
-    return missing.length === 0 && liveAnswer?.kind === 'data' && liveAnswer.server.keys === 0;
+  const isEmptyAndAlone = ({ members, missingPeers: missing }: ServerGroup): boolean => {
+    const currentReply = onlyItem(members)?.currentReply;
+    return missing.length === 0 && currentReply?.kind === 'data' && currentReply.server.keyCount === 0;
   };
   const master = onlyItem(group.members.filter(isMaster));
   if (!master) return undefined;
   const projectMasters = otherGroups
     .filter((other) => isEmptyAndAlone(other) || isEmptyAndAlone(group))
     .flatMap(({ members }) => members)
-    .filter((s) => isMaster(s) && areInSameComposeProject(s.row, master.row));
+    .filter((s) => isMaster(s) && areInSameComposeProject(s.container, master.container));
   // redis-cache beside redis-queue is common, and nothing is wrong with it.
   // But redis-a and redis-b have one purpose: a single letter only numbers them, as in redis-1 and redis-2.
   const purposeOf = (s: ContainerObservation): string =>

@@ -11,7 +11,11 @@ import type { ContainerObservation } from './server-observation';
  * an engine collects many forgotten containers, so only those count that failed in the last hour. Cluster nodes count for
  * two days: since Redis 8.12, the `docker run` lines of most cluster tutorials end that way.
  */
-export function hasServerCrashed({ row, notRunSinceDiscovery, kind }: ContainerObservation): boolean {
+export function hasServerCrashed({
+  container: row,
+  notRunSinceDiscovery,
+  kind,
+}: ContainerObservation): boolean {
   const { state, status } = row.facts;
   if (composeProjectOf(row) === undefined) {
     const [, unit] = /^(?:Exited|Restarting) \(1\) .*(second|minute|hour)/.exec(status) ?? [];
@@ -24,10 +28,10 @@ export function hasServerCrashed({ row, notRunSinceDiscovery, kind }: ContainerO
 /** The engine does not remember which address it had assigned to a container that has stopped. */
 export const isStoppedWithoutAddress = ({
   notRunSinceDiscovery,
-  row,
+  container: row,
   formerAddresses = [],
 }: ContainerObservation): boolean =>
-  notRunSinceDiscovery === true && !row.facts.ip && !row.hostNetwork && formerAddresses.length === 0;
+  notRunSinceDiscovery === true && !row.facts.ip && !row.usesHostNetwork && formerAddresses.length === 0;
 
 export const hasReplicaLikeName = (server: ContainerObservation): boolean =>
   /replica|slave/i.test(serviceOrContainerNameOf(server));
@@ -35,7 +39,7 @@ export const hasReplicaLikeName = (server: ContainerObservation): boolean =>
 export const hasMasterLikeName = (server: ContainerObservation): boolean =>
   /master|primary|leader/i.test(serviceOrContainerNameOf(server));
 
-const serviceOrContainerNameOf = ({ row }: ContainerObservation): string =>
+const serviceOrContainerNameOf = ({ container: row }: ContainerObservation): string =>
   composeServiceOf(row) ?? row.facts.name;
 
 /** A name without numbers and roles: `orders-redis-1` and `orders-replica-2` have the same stem. */
@@ -51,20 +55,22 @@ export const neighborsOf = (
 ): ContainerObservation[] =>
   servers.filter(
     (candidate) =>
-      candidate !== server && !candidate.isCreatedByUs && areDeployedTogether(candidate.row, server.row),
+      candidate !== server &&
+      !candidate.isCreatedByUs &&
+      areDeployedTogether(candidate.container, server.container),
   );
 
 /** Whether two masters have neither their Compose project nor any replication history in common. */
 export function areUnrelatedMasters(a: ContainerObservation, b: ContainerObservation): boolean {
   if (
-    !a.liveAnswer ||
-    !b.liveAnswer ||
-    ![a, b].every(({ row, isCreatedByUs }) => isCreatedByUs || composeProjectOf(row))
+    !a.currentReply ||
+    !b.currentReply ||
+    ![a, b].every(({ container: row, isCreatedByUs }) => isCreatedByUs || composeProjectOf(row))
   )
     return false;
   return (
-    composeProjectOf(a.row) !== composeProjectOf(b.row) &&
-    !shareReplicationHistory({ answer: a.liveAnswer }, { answer: b.liveAnswer })
+    composeProjectOf(a.container) !== composeProjectOf(b.container) &&
+    !shareReplicationHistory({ pollResult: a.currentReply }, { pollResult: b.currentReply })
   );
 }
 

@@ -23,7 +23,7 @@ export function findIntendedClusterPeers(
   if (neighbors.length === 0) return findPeersOfInterruptedCreation(node, servers);
   // A project may hold several clusters, which are told apart by their networks or names.
   const nearbyNodes = narrowByPreference(neighbors, (candidate) =>
-    haveCommonNetwork(candidate.row, node.row),
+    haveCommonNetwork(candidate.container, node.container),
   );
   const sameStemNodes = nearbyNodes.filter(
     (candidate) => serverNameStemOf(candidate) === serverNameStemOf(node),
@@ -31,9 +31,9 @@ export function findIntendedClusterPeers(
   const peers = sameStemNodes.length >= 2 ? sameStemNodes : nearbyNodes;
   const joinedNodes = peers.filter(
     (candidate) =>
-      candidate.liveAnswer &&
+      candidate.currentReply &&
       !isUnjoinedClusterNode(candidate) &&
-      peerReferencesIn(candidate.liveAnswer).length > 0,
+      peerReferencesIn(candidate.currentReply).length > 0,
   );
   return new Set(joinedNodes.map(clusterOf)).size === 1 ? joinedNodes : peers.filter(isUnjoinedClusterNode);
 }
@@ -47,14 +47,14 @@ function findPeersOfInterruptedCreation(
   servers: readonly ContainerObservation[],
 ): readonly ContainerObservation[] {
   const selfEntryOf = (candidate: ContainerObservation) =>
-    candidate.liveAnswer?.kind === 'data' && isLoneClusterNode(candidate)
-      ? candidate.liveAnswer.cluster?.peers.find(({ id }) => candidate.ids.includes(id))
+    candidate.currentReply?.kind === 'data' && isLoneClusterNode(candidate)
+      ? candidate.currentReply.cluster?.peers.find(({ id }) => candidate.ids.includes(id))
       : undefined;
   const nodesWithEpoch = servers.filter(
     (candidate) =>
       selfEntryOf(candidate)?.configEpoch &&
-      composeProjectOf(candidate.row) === undefined &&
-      haveCommonNetwork(candidate.row, node.row),
+      composeProjectOf(candidate.container) === undefined &&
+      haveCommonNetwork(candidate.container, node.container),
   );
   const formOneCluster = (nodes: readonly ContainerObservation[]): boolean => {
     const slots = nodes.flatMap((candidate) => selfEntryOf(candidate)?.slots ?? []);
@@ -75,19 +75,19 @@ function findPeersOfInterruptedCreation(
 
 /** Whether a cluster node knows no other, and does not serve all slots by itself. */
 export const isLoneClusterNode = (server: ContainerObservation): boolean =>
-  server.liveAnswer !== undefined &&
+  server.currentReply !== undefined &&
   isUnjoinedClusterNode(server) &&
-  peerReferencesIn(server.liveAnswer).length === 0;
+  peerReferencesIn(server.currentReply).length === 0;
 
 /** A node that serves all slots by itself is a complete cluster. One with some of them is left from a failed creation. */
 function isUnjoinedClusterNode(server: ContainerObservation): boolean {
-  const { kind, liveAnswer, isCreatedByUs } = server;
+  const { kind, currentReply, isCreatedByUs } = server;
   if (kind !== 'cluster' || isCreatedByUs) return false;
-  if (liveAnswer?.kind !== 'data')
+  if (currentReply?.kind !== 'data')
     return (
       hasServerCrashed(server) ||
-      (server.rejectsOurLogin === true && composeProjectOf(server.row) !== undefined)
+      (server.rejectsOurLogin === true && composeProjectOf(server.container) !== undefined)
     );
-  const slots = liveAnswer.cluster?.slotsAssigned ?? 0;
-  return slots === 0 || (slots < SLOT_COUNT && peerReferencesIn(liveAnswer).length === 0);
+  const slots = currentReply.cluster?.slotsAssigned ?? 0;
+  return slots === 0 || (slots < SLOT_COUNT && peerReferencesIn(currentReply).length === 0);
 }

@@ -36,7 +36,7 @@ export function findIntendedMaster(
   knowsNoDataNode: boolean,
 ): IntendedMaster | undefined {
   const neighbors = neighborsOf(reporter, servers).filter(
-    ({ kind, row }) => kind === 'data' && row.facts.id !== reporter.row.facts.id,
+    ({ kind, container: row }) => kind === 'data' && row.facts.id !== reporter.container.facts.id,
   );
   // A sentinel that knows its master's run id has been connected, so its address was right at the time.
   const wasConnected = id !== '';
@@ -54,8 +54,9 @@ export function findIntendedMaster(
   if (stoppedMaster) return { master: stoppedMaster, ownsAddress: true };
   if (isInContainerSubnet(ip, reporter) && !masters.some(hasReplicas)) {
     const mayHaveHadAddress = (candidate: ContainerObservation): boolean =>
-      candidate.row.facts.cutOffFrom !== undefined ||
-      (isStoppedWithoutAddress(candidate) && areInSameComposeProject(candidate.row, reporter.row));
+      candidate.container.facts.disconnectedFromNetwork !== undefined ||
+      (isStoppedWithoutAddress(candidate) &&
+        areInSameComposeProject(candidate.container, reporter.container));
     const stoppedAddressOwner = onlyItem(
       masters.filter((candidate) => mayHaveHadAddress(candidate) && listensOnPort(candidate, port)),
     );
@@ -75,17 +76,17 @@ export function findIntendedMaster(
     )
       return true;
     // Keys that this server did not supply came from another master.
-    if (reporter.liveAnswer?.kind === 'data' && reporter.liveAnswer.server.keys > 0) return false;
+    if (reporter.currentReply?.kind === 'data' && reporter.currentReply.server.keyCount > 0) return false;
     return (
       isLocal ||
       hasReplicas(candidate) ||
-      (areInSameComposeProject(candidate.row, reporter.row) &&
+      (areInSameComposeProject(candidate.container, reporter.container) &&
         serverNameStemOf(candidate) === serverNameStemOf(reporter))
     );
   });
   const master = pickByPreferences(candidates, [
     (candidate) =>
-      candidate.row.ports.some(({ hostPort }) => hostPort === port) || listensOnPort(candidate, port),
+      candidate.container.ports.some(({ hostPort }) => hostPort === port) || listensOnPort(candidate, port),
     hasReplicas,
     hasMasterLikeName,
   ]);
@@ -103,7 +104,8 @@ export function findMasterInOtherProject(
   servers: readonly ContainerObservation[],
 ): ContainerObservation | undefined {
   const hasDataNodesInProject = servers.some(
-    (candidate) => candidate.kind !== 'sentinel' && areInSameComposeProject(candidate.row, reporter.row),
+    (candidate) =>
+      candidate.kind !== 'sentinel' && areInSameComposeProject(candidate.container, reporter.container),
   );
   // A sentinel that has been connected had the right address, unless the servers were recreated since.
   if (
@@ -113,14 +115,14 @@ export function findMasterInOtherProject(
     (id !== '' && !isInContainerSubnet(ip, reporter))
   )
     return undefined;
-  const hasOtherSentinels = ({ liveAnswer: master, row }: ContainerObservation): boolean =>
+  const hasOtherSentinels = ({ currentReply: master, container: row }: ContainerObservation): boolean =>
     servers.some(
       (candidate) =>
         candidate.kind === 'sentinel' &&
-        !areInSameComposeProject(candidate.row, reporter.row) &&
-        (areInSameComposeProject(candidate.row, row) ||
-          (candidate.liveAnswer?.kind === 'sentinel' &&
-            candidate.liveAnswer.views.some((v) => v.masterRunId === master?.server.runId))),
+        !areInSameComposeProject(candidate.container, reporter.container) &&
+        (areInSameComposeProject(candidate.container, row) ||
+          (candidate.currentReply?.kind === 'sentinel' &&
+            candidate.currentReply.masterViews.some((v) => v.masterRunId === master?.server.runId))),
     );
   const master = onlyItem(
     servers.filter(
@@ -128,11 +130,11 @@ export function findMasterInOtherProject(
         candidate.kind === 'data' &&
         !candidate.isCreatedByUs &&
         hasReplicas(candidate) &&
-        joinsProjectNetworkOf(reporter.row, candidate.row),
+        joinsProjectNetworkOf(reporter.container, candidate.container),
     ),
   );
   const hasPort =
-    master && (listensOnPort(master, port) || master.row.ports.some((p) => p.hostPort === port));
+    master && (listensOnPort(master, port) || master.container.ports.some((p) => p.hostPort === port));
   return hasPort && !hasOtherSentinels(master) ? master : undefined;
 }
 
@@ -144,16 +146,16 @@ function findStoppedOnHostNetwork(
   reporter: ContainerObservation,
   servers: readonly ContainerObservation[],
 ): ContainerObservation | undefined {
-  if (!reporter.row.hostNetwork || mayBeOutsideEngine(ip)) return undefined;
+  if (!reporter.container.usesHostNetwork || mayBeOutsideEngine(ip)) return undefined;
   const server = onlyItem(
     servers.filter(
       (candidate) =>
-        candidate.row.hostNetwork &&
+        candidate.container.usesHostNetwork &&
         listensOnPort(candidate, port) &&
-        areInSameComposeProject(candidate.row, reporter.row),
+        areInSameComposeProject(candidate.container, reporter.container),
     ),
   );
-  return server && server.row.facts.state !== 'running' ? server : undefined;
+  return server && server.container.facts.state !== 'running' ? server : undefined;
 }
 
 /** The stopped data node of its Compose project that a server means by an address which the engine does not list. */
@@ -163,7 +165,8 @@ export function findStoppedComposeService(
   servers: readonly ContainerObservation[],
 ): ContainerObservation | undefined {
   const projectServers = neighborsOf(reporter, servers).filter(
-    (candidate) => candidate.kind === 'data' && areInSameComposeProject(candidate.row, reporter.row),
+    (candidate) =>
+      candidate.kind === 'data' && areInSameComposeProject(candidate.container, reporter.container),
   );
   if (!isInContainerSubnet(address.ip, reporter))
     return findStoppedOnHostNetwork(address, reporter, projectServers);
@@ -186,7 +189,7 @@ export function findProjectMaster(
       candidate.kind === 'data' &&
       !candidate.notRunSinceDiscovery &&
       isMaster(candidate) &&
-      areInSameComposeProject(candidate.row, reporter.row),
+      areInSameComposeProject(candidate.container, reporter.container),
   );
   return pickByPreferences(masters, [hasReplicas, hasMasterLikeName]);
 }
@@ -201,23 +204,25 @@ export function findMasterOfSiblings(
   masterName?: string,
 ): ContainerObservation | undefined {
   const projectServers = neighborsOf(reporter, servers).filter((candidate) =>
-    areInSameComposeProject(candidate.row, reporter.row),
+    areInSameComposeProject(candidate.container, reporter.container),
   );
   const hasNoData =
-    reporter.liveAnswer?.kind === 'data' ? reporter.liveAnswer.server.keys === 0 : hasServerCrashed(reporter);
+    reporter.currentReply?.kind === 'data'
+      ? reporter.currentReply.server.keyCount === 0
+      : hasServerCrashed(reporter);
   const isMasterOfSibling = (
-    { liveAnswer: master }: ContainerObservation,
+    { currentReply: master }: ContainerObservation,
     sibling: ContainerObservation,
   ): boolean => {
-    const { liveAnswer } = sibling;
-    if (master?.kind !== 'data' || !liveAnswer) return false;
-    if (liveAnswer.kind === 'sentinel')
-      return liveAnswer.views.some(
+    const { currentReply } = sibling;
+    if (master?.kind !== 'data' || !currentReply) return false;
+    if (currentReply.kind === 'sentinel')
+      return currentReply.masterViews.some(
         (view) => view.masterName === masterName && view.masterRunId === master.server.runId,
       );
     const siblingFollowsMaster =
-      liveAnswer.replication.role === 'replica' &&
-      shareReplicationHistory({ answer: liveAnswer }, { answer: master });
+      currentReply.replication.role === 'replica' &&
+      shareReplicationHistory({ pollResult: currentReply }, { pollResult: master });
     return (
       siblingFollowsMaster &&
       reporter.kind === 'data' &&
@@ -236,29 +241,29 @@ export function findMasterOfSiblings(
 }
 
 const isMaster = (server: ContainerObservation): boolean =>
-  server.liveAnswer?.kind === 'data'
-    ? server.liveAnswer.replication.role === 'master'
+  server.currentReply?.kind === 'data'
+    ? server.currentReply.replication.role === 'master'
     : !server.configuredMaster && !hasReplicaLikeName(server);
 
-const hasReplicas = ({ liveAnswer }: ContainerObservation): boolean =>
-  liveAnswer?.kind === 'data' &&
-  liveAnswer.replication.role === 'master' &&
-  liveAnswer.replication.replicas.length > 0;
+const hasReplicas = ({ currentReply }: ContainerObservation): boolean =>
+  currentReply?.kind === 'data' &&
+  currentReply.replication.role === 'master' &&
+  currentReply.replication.replicas.length > 0;
 
 function wasReplicatedBy(
-  { liveAnswer: master }: ContainerObservation,
-  { liveAnswer: replica }: ContainerObservation,
+  { currentReply: master }: ContainerObservation,
+  { currentReply: replica }: ContainerObservation,
 ): boolean {
   if (master?.kind !== 'data' || replica?.kind !== 'data') return false;
-  const { replicationId, former } = master.replication;
+  const { replicationId, formerHistory: former } = master.replication;
   return [replicationId, former?.id].includes(replica.replication.replicationId);
 }
 
 /** Whether a master with a similar name started, with data, only after a replica had lost its own. */
 function hasReplacedMaster(master: ContainerObservation, replica: ContainerObservation): boolean {
-  if (master.liveAnswer?.kind !== 'data' || replica.liveAnswer?.kind !== 'data') return false;
-  const { keys, uptimeSeconds } = master.liveAnswer.server;
-  const replication = replica.liveAnswer.replication;
+  if (master.currentReply?.kind !== 'data' || replica.currentReply?.kind !== 'data') return false;
+  const { keyCount: keys, uptimeSeconds } = master.currentReply.server;
+  const replication = replica.currentReply.replication;
   const linkDownSeconds = (replication.role === 'replica' && replication.linkDownSeconds) || 0;
   // Both servers count whole seconds, and were not queried at the same moment.
   const startedAfterLinkLoss =
@@ -267,7 +272,7 @@ function hasReplacedMaster(master: ContainerObservation, replica: ContainerObser
 }
 
 /** Container lists do not include subnets; the engine's default ones have 16 bits. */
-const isInContainerSubnet = (ip: string, { row }: ContainerObservation): boolean =>
+const isInContainerSubnet = (ip: string, { container: row }: ContainerObservation): boolean =>
   isIpAddress(ip) &&
   row.addresses.some(
     (containerAddress) =>

@@ -23,7 +23,7 @@ export const refersToFormerReplicaPort = (
   servers.some(
     (candidate) =>
       candidate.isOnlyServer &&
-      candidate.liveAnswer?.kind === 'data' &&
+      candidate.currentReply?.kind === 'data' &&
       hasOrHadIpAddress(candidate, ip) &&
       !listensOnPort(candidate, port),
   );
@@ -31,7 +31,7 @@ export const refersToFormerReplicaPort = (
 /** An address at which no server was found, and the server that uses it. */
 export interface MissingPeerMention {
   readonly reference: PeerReference;
-  readonly from: ServerObservation;
+  readonly reporter: ServerObservation;
 }
 
 /** Whether two servers that miss a peer at the same address miss the same one. Each network has its own `redis-master`. */
@@ -39,24 +39,28 @@ export function referToSameMissingPeer(
   mention: MissingPeerMention,
   otherMention: MissingPeerMention,
 ): boolean {
-  const reporter = mention.from;
-  const otherReporter = otherMention.from;
+  const reporter = mention.reporter;
+  const otherReporter = otherMention.reporter;
   const { ip, id, connected } = mention.reference;
-  if (!reporter.row || !otherReporter.row || areInSameComposeProject(reporter.row, otherReporter.row))
+  if (
+    !reporter.container ||
+    !otherReporter.container ||
+    areInSameComposeProject(reporter.container, otherReporter.container)
+  )
     return true;
   if (mayBeOutsideEngine(ip) || isDockerHostAlias(ip) || connected || otherMention.reference.connected)
     return true;
   if (id !== '' && id === otherMention.reference.id) return true;
   if (
-    reporter.liveAnswer &&
-    otherReporter.liveAnswer &&
-    shareReplicationHistory({ answer: reporter.liveAnswer }, { answer: otherReporter.liveAnswer })
+    reporter.currentReply &&
+    otherReporter.currentReply &&
+    shareReplicationHistory({ pollResult: reporter.currentReply }, { pollResult: otherReporter.currentReply })
   )
     return true;
-  const rows = [reporter.row, otherReporter.row];
+  const rows = [reporter.container, otherReporter.container];
   if (isIpAddress(ip) && rows.some((row) => composeProjectOf(row) === undefined)) return true;
   return (
-    haveCommonNetwork(reporter.row, otherReporter.row) &&
+    haveCommonNetwork(reporter.container, otherReporter.container) &&
     rows.some((row) => projectNetworksOf(row).length === 0)
   );
 }

@@ -16,7 +16,10 @@ export const formatPeerAddress = ({ ip, port }: Pick<PeerReference, 'ip' | 'port
 
 /** Whether this is an announced address that we have tried, and that has never answered. */
 const hasNeverAnswered = (observation: ServerObservation): boolean =>
-  !observation.row && !observation.isSeed && observation.answer.kind !== 'pending' && !observation.lastAnswer;
+  !observation.container &&
+  !observation.isSeed &&
+  observation.pollResult.kind !== 'pending' &&
+  !observation.lastReply;
 
 /** Finds the server that another one means by an id or an address, and remembers which servers were mentioned. */
 export class PeerFinder {
@@ -55,14 +58,14 @@ export class PeerFinder {
     if (serverWithId) return serverWithId;
     const serverAtAddress = this.findByAddress(reference, reporter);
     // Nothing says what kind of server is at an address that has never answered.
-    const isKindUnknown = serverAtAddress && !serverAtAddress.row && !serverAtAddress.lastAnswer;
+    const isKindUnknown = serverAtAddress && !serverAtAddress.container && !serverAtAddress.lastReply;
     const hasMatchingRole =
       serverAtAddress && (isKindUnknown || (serverAtAddress.kind === 'sentinel') === (kind === 'sentinel'));
     // A different id means a different node, unless it changed in a restart. Servers that are still connected to the
     // node would know its new id.
-    const hasKnownId = serverAtAddress?.liveAnswer
-      ? serverAtAddress.liveAnswer.refused !== 'CLUSTER'
-      : serverAtAddress?.row && serverAtAddress.notRunSinceDiscovery && serverAtAddress.ids.length > 0;
+    const hasKnownId = serverAtAddress?.currentReply
+      ? serverAtAddress.currentReply.refusedCommand !== 'CLUSTER'
+      : serverAtAddress?.container && serverAtAddress.notRunSinceDiscovery && serverAtAddress.ids.length > 0;
     const isDifferentNode =
       hasKnownId && id !== '' && (kind === 'peer' || kind === 'sentinel' || (gone && isIpAddress(ip)));
     const match = hasMatchingRole && !isDifferentNode ? serverAtAddress : undefined;
@@ -84,14 +87,14 @@ export class PeerFinder {
       return masterWithReplicationId && !isInChain ? masterWithReplicationId : match;
     }
     if (kind !== 'replica') return match;
-    if (!reporter.row)
-      return match && !match.liveAnswer ? (this.#findForwardedReplica(reporter, match) ?? match) : match;
+    if (!reporter.container)
+      return match && !match.currentReply ? (this.#findForwardedReplica(reporter, match) ?? match) : match;
     if (match && match !== reporter) return match;
     if (reporter.kind !== 'sentinel') return this.#findReplicaByMaster(reporter, port);
     // A sentinel repeats the address that a replica announces to its master, even if nothing is there.
     const announcesAddress = (s: ContainerObservation) =>
       replicationStateOf(s)?.role === 'replica' &&
-      areDeployedTogether(s.row, reporter.row) &&
+      areDeployedTogether(s.container, reporter.container) &&
       this.addressesByServer.get(s)?.has(formatPeerAddress(reference));
     return id === '' ? this.#containerServers.find(announcesAddress) : undefined;
   }
@@ -117,7 +120,7 @@ export class PeerFinder {
     );
     if (
       !hasNeverAnswered(unreachedReplica) ||
-      onlyItem(listedReplicas.filter((one) => !one?.liveAnswer)) !== unreachedReplica
+      onlyItem(listedReplicas.filter((one) => !one?.currentReply)) !== unreachedReplica
     )
       return undefined;
     return onlyItem(
@@ -128,11 +131,11 @@ export class PeerFinder {
   /** Replicas may know a master that we do not reach by its name, and their sentinels by its IP address. */
   #monitoredMasterOf(replica: ServerObservation): ServerObservation | undefined {
     for (const sentinel of this.servers) {
-      const views = sentinel.liveAnswer?.kind === 'sentinel' ? sentinel.liveAnswer.views : [];
+      const views = sentinel.currentReply?.kind === 'sentinel' ? sentinel.currentReply.masterViews : [];
       const view = views.find(
         ({ flags, replicas }) =>
           flags.join() === 'master' &&
-          replicas.some(({ runId, linkOk }) => linkOk && replica.ids.includes(runId)),
+          replicas.some(({ runId, isMasterLinkUp: linkOk }) => linkOk && replica.ids.includes(runId)),
       );
       if (view) return this.findByAddress({ ip: view.masterIp, port: view.masterPort }, sentinel);
     }
@@ -140,7 +143,7 @@ export class PeerFinder {
   }
 
   #isReplicaOf(server: ServerObservation, master: ServerObservation, mustBeConnected = false): boolean {
-    return (server.liveAnswer ? peerReferencesIn(server.liveAnswer) : []).some(
+    return (server.currentReply ? peerReferencesIn(server.currentReply) : []).some(
       (m) => m.kind === 'master' && (m.connected || !mustBeConnected) && this.find(m, server) === master,
     );
   }
@@ -152,7 +155,7 @@ export class PeerFinder {
     );
     // The replica may announce its published port.
     return replicas.find(
-      (s) => listensOnPort(s, port) || s.row.ports.some(({ hostPort }) => hostPort === port),
+      (s) => listensOnPort(s, port) || s.container.ports.some(({ hostPort }) => hostPort === port),
     );
   }
 }

@@ -1,5 +1,5 @@
 import type { SentinelView } from '../../../core/model/snapshot';
-import type { LiveAnswer } from './server-observation';
+import type { NodeReply } from './server-observation';
 
 /** How one node refers to another. */
 export interface PeerReference {
@@ -31,9 +31,9 @@ interface SentinelMentions {
 }
 
 /** The peers that a data node mentions. */
-export function peerReferencesIn(answer: LiveAnswer): PeerReference[] {
-  if (answer.kind === 'sentinel') return [];
-  const { cluster, replication } = answer;
+export function peerReferencesIn(pollResult: NodeReply): PeerReference[] {
+  if (pollResult.kind === 'sentinel') return [];
+  const { cluster, replication } = pollResult;
   if (cluster)
     return cluster.peers
       .filter(
@@ -45,7 +45,7 @@ export function peerReferencesIn(answer: LiveAnswer): PeerReference[] {
     ({ ip, port }): PeerReference => ({ kind: 'replica', id: '', ip, port }),
   );
   if (replication.role === 'master') return replicas;
-  const { masterHost: ip, masterPort: port, link, replicationId, syncInProgress } = replication;
+  const { masterHost: ip, masterPort: port, linkStatus: link, replicationId, syncInProgress } = replication;
   const isConnected = link === 'up' || syncInProgress;
   return [
     {
@@ -64,14 +64,14 @@ export function peerReferencesIn(answer: LiveAnswer): PeerReference[] {
 const UNLOCATABLE_FLAGS = ['handshake', 'noaddr'];
 
 /** The peers that a sentinel mentions, for each master it monitors. */
-export function sentinelMentionsIn(answer: LiveAnswer): SentinelMentions[] {
-  if (answer.kind !== 'sentinel') return [];
+export function sentinelMentionsIn(pollResult: NodeReply): SentinelMentions[] {
+  if (pollResult.kind !== 'sentinel') return [];
   const toReferences = (
     kind: PeerReference['kind'],
     peers: SentinelView['replicas' | 'otherSentinels'],
   ): PeerReference[] =>
     peers.map(({ runId: id, ip, port, flags }) => ({ kind, id, ip, port, gone: flags.includes('s_down') }));
-  return answer.views.map((view) => ({
+  return pollResult.masterViews.map((view) => ({
     name: view.masterName,
     data: [
       {
@@ -90,11 +90,14 @@ export function sentinelMentionsIn(answer: LiveAnswer): SentinelMentions[] {
 }
 
 /** A key that changes only when an answer shows another server, other peers, slots or another role, or its first keys, which is when servers must be grouped again. */
-export function groupingKeyOf(answer: LiveAnswer): string {
+export function groupingKeyOf(pollResult: NodeReply): string {
   const mentions = [
-    ...peerReferencesIn(answer),
-    ...sentinelMentionsIn(answer).flatMap((m) => [m.name, ...m.data, ...m.sentinels]),
+    ...peerReferencesIn(pollResult),
+    ...sentinelMentionsIn(pollResult).flatMap((m) => [m.name, ...m.data, ...m.sentinels]),
   ];
-  const roleAndSlots = answer.kind === 'data' && [answer.replication.role, answer.cluster?.slotsAssigned];
-  return JSON.stringify([answer.server.runId, answer.server.keys === 0, roleAndSlots, mentions]);
+  const roleAndSlots = pollResult.kind === 'data' && [
+    pollResult.replication.role,
+    pollResult.cluster?.slotsAssigned,
+  ];
+  return JSON.stringify([pollResult.server.runId, pollResult.server.keyCount === 0, roleAndSlots, mentions]);
 }

@@ -1,17 +1,17 @@
 import type { ContainerNetworking, ServerLocalAddress } from '../../../core/model/addresses/addresses';
 import type { ServerAddress } from '../../../core/model/addresses/server-url';
-import type { PeerReport } from '../../../core/model/answers/peer-reports';
 import type { PodFacts } from '../../../core/model/observed/pod-facts';
-import type { NodeAnswer } from '../../../core/model/snapshot';
+import type { PeerReport } from '../../../core/model/poll-results/peer-reports';
+import type { PollResult } from '../../../core/model/snapshot';
 import type { ContainerLinkAlias, MonitoredMaster } from '../../../core/startup/container';
 
 /** The answer of a node that is able to report on itself and others. */
-export type LiveAnswer = Extract<NodeAnswer, { kind: 'data' | 'sentinel' }>;
+export type NodeReply = Extract<PollResult, { kind: 'data' | 'sentinel' }>;
 
 /** A route to a server, and the answer from there. Several may lead to the same server. */
 export type ServerObservation = ContainerObservation | AddressObservation;
 
-interface ObservationBase {
+interface ServerObservationBase {
   /** Unique among all observations, and the same in every window. */
   readonly id: string;
   readonly name: string;
@@ -19,7 +19,7 @@ interface ObservationBase {
   readonly port: number;
   readonly kind: 'data' | 'cluster' | 'sentinel';
   /** Its current answer; undefined if it is not running or does not respond. */
-  readonly liveAnswer: LiveAnswer | undefined;
+  readonly currentReply: NodeReply | undefined;
   /** Its latest known cluster node id, sentinel id, and run id. */
   readonly ids: readonly string[];
   /** The topology it was last part of. */
@@ -32,15 +32,15 @@ interface ObservationBase {
   readonly rejectsOurLogin?: boolean;
 }
 
-export interface ContainerObservation extends ObservationBase {
-  readonly row: ContainerNetworking;
+export interface ContainerObservation extends ServerObservationBase {
+  readonly container: ContainerNetworking;
   /** Its second port if it accepts connections both with and without TLS. Peers may refer to it by either. */
   readonly otherPort?: number | undefined;
   /** Set if it uses TLS: whether it requires client certificates. */
   readonly tls?: 'server' | 'mutual' | undefined;
   /** Its names in its networks. */
-  readonly aliases: readonly string[];
-  readonly links?: readonly ContainerLinkAlias[] | undefined;
+  readonly networkAliases: readonly string[];
+  readonly linkAliases?: readonly ContainerLinkAlias[] | undefined;
   /**
    * It has not run since it was first seen. Other servers, its files, or its command must show whether it belongs to a
    * group.
@@ -53,24 +53,24 @@ export interface ContainerObservation extends ObservationBase {
   /** For a container that has stopped: the addresses that it had. The engine no longer lists them. */
   readonly formerAddresses?: readonly string[];
   /** For a sentinel that is not running: the masters in its file. */
-  readonly configuredMonitors?: readonly MonitoredMaster[];
+  readonly configuredMonitoredMasters?: readonly MonitoredMaster[];
   /** For a data node: the master in its command or file. */
   readonly configuredMaster?: { readonly ip: string; readonly port: number } | undefined;
 }
 
 /** An address that the user named or that a server announced. */
-export interface AddressObservation extends ObservationBase {
-  readonly row?: undefined;
+export interface AddressObservation extends ServerObservationBase {
+  readonly container?: undefined;
   readonly address: ServerAddress;
-  readonly answer: NodeAnswer;
+  readonly pollResult: PollResult;
   /** Its last answer, for its role and its shard while it is silent. */
-  readonly lastAnswer?: LiveAnswer | undefined;
+  readonly lastReply?: NodeReply | undefined;
   /** Every `host:port` that is known to stand for the server that answered. */
   readonly addresses: readonly string[];
   /** Whether the user named it. */
   readonly isSeed: boolean;
   /** Whether it leads to several servers, as that of a load balancer does. */
-  readonly isShared?: boolean;
+  readonly isLoadBalanced?: boolean;
   /** The sentinels that publish hello messages through this server. */
   readonly sentinelHellos?: readonly PeerReport[];
   /** Whether there are passwords that the user has not allowed us to send to this address. */
@@ -82,29 +82,29 @@ export interface AddressObservation extends ObservationBase {
 }
 
 export const isInContainer = (observation: ServerObservation): observation is ContainerObservation =>
-  observation.row !== undefined;
+  observation.container !== undefined;
 
 /** Whether a port of the container belongs to this server. */
 export const listensOnPort = ({ port, otherPort }: ContainerObservation, containerPort: number): boolean =>
   port === containerPort || otherPort === containerPort;
 
 /** The ids by which others refer to the server that gave this answer. */
-export function serverIdsIn(answer: LiveAnswer): string[] {
-  const nodeId = answer.kind === 'sentinel' ? answer.myId : (answer.cluster?.myId ?? '');
-  return [nodeId, answer.server.runId].filter((id) => id !== '');
+export function serverIdsIn(pollResult: NodeReply): string[] {
+  const nodeId = pollResult.kind === 'sentinel' ? pollResult.myId : (pollResult.cluster?.myId ?? '');
+  return [nodeId, pollResult.server.runId].filter((id) => id !== '');
 }
 
-export function kindOfAnswer(answer: LiveAnswer): ServerObservation['kind'] {
-  if (answer.kind === 'sentinel') return 'sentinel';
-  return answer.cluster ? 'cluster' : 'data';
+export function serverKindOfReply(pollResult: NodeReply): ServerObservation['kind'] {
+  if (pollResult.kind === 'sentinel') return 'sentinel';
+  return pollResult.cluster ? 'cluster' : 'data';
 }
 
 export const replicationStateOf = (server: ServerObservation | undefined) =>
-  server?.liveAnswer?.kind === 'data' ? server.liveAnswer.replication : undefined;
+  server?.currentReply?.kind === 'data' ? server.currentReply.replication : undefined;
 
 /** The port on the engine's host that leads to a container's port. In the host's network, both are the same. */
 export function hostPortLeadingTo(
-  { hostNetwork, ports }: ContainerNetworking,
+  { usesHostNetwork: hostNetwork, ports }: ContainerNetworking,
   port: number,
 ): number | undefined {
   return hostNetwork ? port : ports.find((p) => p.containerPort === port && p.hostPort)?.hostPort;
@@ -112,7 +112,7 @@ export function hostPortLeadingTo(
 
 /** Equal for containers in which a loopback address means the same. */
 export const networkNamespaceOf = ({
-  hostNetwork,
+  usesHostNetwork: hostNetwork,
   networkContainerId,
   facts,
 }: ContainerNetworking): string => (hostNetwork ? 'host' : (networkContainerId ?? facts.id));

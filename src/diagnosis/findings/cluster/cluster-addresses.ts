@@ -1,6 +1,6 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import { claimedSlotsOf, myselfEntryOf, peersById } from '../../../core/model/cluster-facts';
-import type { MisannouncedEvidence } from '../../../core/model/observed/evidence/cluster';
+import type { WrongAnnouncedAddress } from '../../../core/model/observed/evidence/cluster';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
 import {
   inferredEvidenceLine,
@@ -25,7 +25,7 @@ import {
   peerEvidenceLine,
 } from '../../cluster-views';
 import { findAnnouncementMismatch } from '../../links/route-checks';
-import { hasFixedIpAddress, nodesShareNoNetwork } from '../../networks';
+import { hasStaticIpAddress, nodesShareNoNetwork } from '../../networks';
 import { announcesPublishedPort } from '../../repair-plans/announcements';
 import { findWrongAnnouncement, sortedClusterMembersIn } from '../../repair-plans/cluster';
 import { findStaleReplicationLinks } from '../../repair-plans/meet';
@@ -45,7 +45,7 @@ export const nodesListedAtWrongAddressIn = oncePerSnapshot(
     const members = clusterMembersIn(snapshot);
     const entries = distinctPeerEntries(members);
     return members.flatMap((member) => {
-      const { node, view, self } = member;
+      const { node, view, ownEntry: self } = member;
       const { config, container } = node.evidence ?? {};
       const actualAddresses = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
         (ip): ip is string => ip !== undefined && ip !== '',
@@ -104,14 +104,14 @@ export const driftedAddressRule = defineRule({
   optionalInputs: ['container'],
   summary: 'Nodes are listed at addresses that they do not have',
   severities: ['error', 'warning'],
-  repairs: ['fixAddress', 'reintroduceNodes'],
+  repairKinds: ['fixAddress', 'reintroduceNodes'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const wronglyListed = nodesListedAtWrongAddressIn(snapshot);
     const [first, ...otherWronglyListed] = wronglyListed;
     if (!first) return matchStaleMasterAddresses(snapshot);
     const nodes = wronglyListed.map((d) => d.node);
-    const hasDynamicAddress = nodes.some((n) => n.evidence?.container && !hasFixedIpAddress(n));
+    const hasDynamicAddress = nodes.some((n) => n.evidence?.container && !hasStaticIpAddress(n));
     return {
       severity: otherWronglyListed.length > 0 ? 'error' : 'warning',
       what:
@@ -133,7 +133,7 @@ export const driftedAddressRule = defineRule({
           inferredEvidenceLine(node, `address ${actualAddresses.join(', ')}`),
         ])
         .slice(0, 12),
-      explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, 'cut-peers', 'bus-unreachable'],
+      symptoms: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, 'cut-peers', 'bus-unreachable'],
       remedy: { kind: hasDynamicAddress ? 'fixAddress' : 'reintroduceNodes', nodes: nodeIdsOf(nodes) },
     };
   },
@@ -141,9 +141,9 @@ export const driftedAddressRule = defineRule({
 
 /** Replicas that have missed a change of address that the cluster bus has followed. */
 function matchStaleMasterAddresses(snapshot: TopologySnapshot): RuleMatchDraft[] {
-  if (replicasIn(snapshot).every(({ replication }) => replication.link === 'up')) return [];
+  if (replicasIn(snapshot).every(({ replication }) => replication.linkStatus === 'up')) return [];
   return findStaleReplicationLinks(sortedClusterMembersIn(snapshot))
-    .filter(({ replica, master, host }) => peersById(replica.view).get(master.self.id)?.ip !== host)
+    .filter(({ replica, master, host }) => peersById(replica.view).get(master.ownEntry.id)?.ip !== host)
     .map(({ replica: { node }, master, host }) => ({
       what: text(
         '{0} looks for its master {1} at {2}, which is not its address',
@@ -157,7 +157,7 @@ function matchStaleMasterAddresses(snapshot: TopologySnapshot): RuleMatchDraft[]
         quotedEvidenceLine(node, `master_host:${host}`),
         inferredEvidenceLine(master.node, `address ${master.ref.ip}`),
       ],
-      explains: SYMPTOMS_OF_DISCONNECTED_CLUSTER,
+      symptoms: SYMPTOMS_OF_DISCONNECTED_CLUSTER,
       remedy: { kind: 'reintroduceNodes', nodes: [node.id] },
     }));
 }
@@ -168,12 +168,12 @@ export const wrongAnnouncedAddressRule = defineRule({
   requiredInputs: ['cluster', 'container', 'config'],
   summary: 'A node announces an address at which it does not respond',
   severities: ['error'],
-  repairs: ['correctAnnouncement', 'setConfig'],
+  repairKinds: ['correctAnnouncement', 'setConfig'],
   find: (snapshot) => {
     const announcements = [...clusterMembersIn(snapshot), ...clusterMembershipOf(snapshot).nonMembers].map(
-      ({ node, self }) => ({
+      ({ node, ownEntry: self }) => ({
         node,
-        wrong: findWrongAnnouncement({ node, self }, snapshot),
+        wrong: findWrongAnnouncement({ node, ownEntry: self }, snapshot),
       }),
     );
     return [
@@ -195,9 +195,9 @@ function isEmptyNodeForOutsideClients(node: NodeSnapshot): boolean {
   const isNew = claimedSlotsOf(node).length === 0 && self?.masterId === undefined;
   return (
     isNew &&
-    node.container?.service !== undefined &&
+    node.container?.composeService !== undefined &&
     self !== undefined &&
-    announcesPublishedPort({ node, self })
+    announcesPublishedPort({ node, ownEntry: self })
   );
 }
 
@@ -205,7 +205,7 @@ function isEmptyNodeForOutsideClients(node: NodeSnapshot): boolean {
  * One finding covers all nodes, because a node that is corrected alone may reach no peer to pass its new address to.
  */
 function matchUnreachableAnnouncements(
-  announcements: readonly (MisannouncedEvidence & { node: NodeSnapshot })[],
+  announcements: readonly (WrongAnnouncedAddress & { node: NodeSnapshot })[],
 ): RuleMatchDraft | [] {
   const [first] = announcements;
   if (!first) return [];
@@ -228,19 +228,19 @@ function matchUnreachableAnnouncements(
     nodes,
     evidence: announcements
       .slice(0, 3)
-      .flatMap(({ node, ip, port, met }) => [
-        ...Object.entries(node.evidence?.config?.announced ?? {}).map(([name, value]) =>
+      .flatMap(({ node, ip, port, replyOrError: met }) => [
+        ...Object.entries(node.evidence?.config?.announceSettings ?? {}).map(([name, value]) =>
           quotedEvidenceLine(node, `${name} ${value}`),
         ),
         inferredEvidenceLine(node, `${ip}:${port}: ${met}`),
       ]),
-    explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, SYMPTOMS_OF_UNJOINED_CLUSTER, 'bus-unreachable'],
+    symptoms: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, SYMPTOMS_OF_UNJOINED_CLUSTER, 'bus-unreachable'],
     remedy: needsOwnerDecision
       ? text(
           'The files announce this address for clients outside Docker. Change it to an address of the Docker host that both the containers and your clients can reach, and start the project again.',
         )
       : repair,
-    ...(needsOwnerDecision && { withheld: repair }),
+    ...(needsOwnerDecision && { repairOnRequest: repair }),
     ...(announcements.length > 1 && {
       parts: announcements.flatMap((one) => matchUnreachableAnnouncements([one])),
     }),
@@ -252,7 +252,9 @@ function matchUnreachableAnnouncements(
  * password.
  */
 function matchWrongRedirection(targetNode: NodeSnapshot, snapshot: TopologySnapshot): RuleMatchDraft | [] {
-  const redirectingNode = snapshot.nodes.find((node) => node !== targetNode && node.answer.kind === 'data');
+  const redirectingNode = snapshot.nodes.find(
+    (node) => node !== targetNode && node.pollResult.kind === 'data',
+  );
   const mismatch =
     redirectingNode &&
     findAnnouncementMismatch({ kind: 'redirection', from: redirectingNode, to: targetNode }, snapshot);
@@ -265,10 +267,10 @@ function matchWrongRedirection(targetNode: NodeSnapshot, snapshot: TopologySnaps
     nodes: [targetNode.id],
     evidence: mismatch.evidence,
     remedy: mismatch.remedy,
-    explains: [
+    symptoms: [
       ...SYMPTOMS_OF_DISCONNECTED_CLUSTER,
       SYMPTOMS_OF_UNJOINED_CLUSTER,
-      { rules: ['bus-unreachable'], on: [targetNode.id] },
+      { rules: ['bus-unreachable'], onlyOnNodeIds: [targetNode.id] },
     ],
   };
 }

@@ -49,7 +49,11 @@ const unreachedMembersIn = oncePerSnapshot((snapshot: TopologySnapshot): readonl
   const entries = distinctPeerEntries(members);
   return members.flatMap((target) => {
     if (entries.get(target.view.myId)?.every(isPeerReachable)) return [];
-    if (wronglyListedNodes.has(target.node) || duplicates.has(target) || target.node.evidence?.misannounced)
+    if (
+      wronglyListedNodes.has(target.node) ||
+      duplicates.has(target) ||
+      target.node.evidence?.wrongAnnouncedAddress
+    )
       return [];
     const reports = peerEntriesFor(target.view.myId, members);
     const unreachedBy = reports.filter(({ peer }) => !isPeerReachable(peer)).map((l) => l.reporter);
@@ -70,9 +74,9 @@ export const peersDisconnectedRule = defineRule({
   optionalInputs: ['container', 'config'],
   summary: 'Some nodes cannot reach each other, although they are responding',
   severities: ['error'],
-  repairs: ['joinNetwork'],
+  repairKinds: ['joinNetwork'],
   reportAfterMs: 8000,
-  settleMs: RECONNECT_GRACE_MS,
+  waitToClearMs: RECONNECT_GRACE_MS,
   find: (snapshot) => {
     const unreachedMembers = unreachedMembersIn(snapshot);
     const isolatedMembers = new Set(unreachedMembers.filter(isUnreachedByAll).map((c) => c.target));
@@ -115,7 +119,7 @@ function downBusLinksIn(snapshot: TopologySnapshot): DownNodeLink[] {
     const isReachedByAll =
       id !== undefined && nonMembers.length === 0 && entries.get(id)?.every(isPeerReachable);
     // A wrong announced address has a finding of its own.
-    if (isReachedByAll || !isServerProcessUp(to) || to.evidence?.misannounced) return [];
+    if (isReachedByAll || !isServerProcessUp(to) || to.evidence?.wrongAnnouncedAddress) return [];
     return [...members, ...nonMembers].flatMap(({ node: from, view }): DownNodeLink[] => {
       const peer = id
         ? peersById(view).get(id)
@@ -124,7 +128,15 @@ function downBusLinksIn(snapshot: TopologySnapshot): DownNodeLink[] {
       const line = peer
         ? peerEvidenceLine(from, peer)
         : inferredEvidenceLine(from, `does not list ${to.name}`);
-      return [{ kind: 'bus', from, to, dialed: peer && { host: peer.ip, port: peer.busPort }, line }];
+      return [
+        {
+          kind: 'bus',
+          from,
+          to,
+          dialedAddress: peer && { host: peer.ip, port: peer.busPort },
+          evidenceLine: line,
+        },
+      ];
     });
   });
 }
@@ -135,25 +147,25 @@ export const busUnreachableRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Other nodes cannot reach a node over the cluster bus',
   severities: ['error'],
-  repairs: ['joinNetwork', 'setConfig'],
+  repairKinds: ['joinNetwork', 'setConfig'],
   reportAfterMs: 8000,
-  settleMs: RECONNECT_GRACE_MS,
+  waitToClearMs: RECONNECT_GRACE_MS,
   find: (snapshot) => {
     if (snapshot.shape !== 'cluster') return [];
     const selfEntryByIsolatedNode = new Map(
       unreachedMembersIn(snapshot)
         .filter(isUnreachedByAll)
-        .map(({ target }) => [target.node, target.self]),
+        .map(({ target }) => [target.node, target.ownEntry]),
     );
     const unreachedNodeReports = groupDownLinksByTarget(downBusLinksIn(snapshot), snapshot).filter(
       // Groups of nodes on different networks are `cut-peers`.
-      ({ to, links, mismatch }) =>
+      ({ target: to, downLinks: links, mismatch }) =>
         selfEntryByIsolatedNode.has(to) ||
         (mismatch && (mismatch.aspect !== 'network' || links.length === snapshot.nodes.length - 1)),
     );
     const mismatches = unreachedNodeReports.map(({ mismatch }) => mismatch);
     return unreachedNodeReports.map((unreachedNode): RuleMatchDraft => {
-      const { to, mismatch } = unreachedNode;
+      const { target: to, mismatch } = unreachedNode;
       const match = {
         ...describeUnreachedNode(unreachedNode),
         why: text(
@@ -169,15 +181,18 @@ export const busUnreachableRule = defineRule({
             selfEntryByIsolatedNode.get(to)?.busPort ?? '',
           ),
           remedy: text('Open the bus port between the nodes. By default it is the client port plus 10000.'),
-          explains: SYMPTOMS_OF_DISCONNECTED_CLUSTER,
+          symptoms: SYMPTOMS_OF_DISCONNECTED_CLUSTER,
         };
       return {
         ...match,
         remedy: remedyForAllSimilarMismatches(mismatch, mismatches),
-        explains: [
+        symptoms: [
           ...SYMPTOMS_OF_DISCONNECTED_CLUSTER,
           SYMPTOMS_OF_UNJOINED_CLUSTER,
-          { rules: ['bus-unreachable'], on: idsUnreachedForSameReason(mismatch, unreachedNodeReports) },
+          {
+            rules: ['bus-unreachable'],
+            onlyOnNodeIds: idsUnreachedForSameReason(mismatch, unreachedNodeReports),
+          },
         ],
       };
     });

@@ -1,6 +1,6 @@
-import { deniesUsAccess } from '../../../core/model/answers/refusals';
-import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../../../core/model/cluster-facts';
 import { joinNames } from '../../../core/model/node-names';
+import { deniesUsAccess } from '../../../core/model/poll-results/refusals';
 import { mayRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
   nodeIdsOf,
@@ -42,7 +42,7 @@ export const sameNodeIdRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Nodes have the same node id, because nodes.conf was copied or is shared',
   severities: ['error'],
-  repairs: ['separateTwins'],
+  repairKinds: ['separateTwins'],
   find: (snapshot) =>
     duplicateIdGroupsIn(snapshot).map((duplicates) => {
       const nodes = duplicates.map((m) => m.node);
@@ -53,14 +53,17 @@ export const sameNodeIdRule = defineRule({
           : reporter.view.peers.filter((p) => p.id === id).map((p) => peerEvidenceLine(reporter.node, p)),
       );
       return {
-        about: id,
+        subjectKey: id,
         what: text('{0} have the same node id: their nodes.conf was copied or is shared', joinNames(nodes)),
         why: text(
           'The other nodes treat them as a single node whose address keeps changing. Clients may reach either of them, so each accepts writes that the other does not have.',
         ),
         nodes: nodeIdsOf(nodes),
-        evidence: [...duplicates.map((m) => peerEvidenceLine(m.node, m.self)), ...peerLines.slice(0, 4)],
-        explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, { rules: ['drifted-address'], on: nodeIdsOf(nodes) }],
+        evidence: [...duplicates.map((m) => peerEvidenceLine(m.node, m.ownEntry)), ...peerLines.slice(0, 4)],
+        symptoms: [
+          ...SYMPTOMS_OF_DISCONNECTED_CLUSTER,
+          { rules: ['drifted-address'], onlyOnNodeIds: nodeIdsOf(nodes) },
+        ],
         remedy: { kind: 'separateTwins', nodes: nodeIdsOf(nodes) },
       };
     }),
@@ -72,22 +75,22 @@ export const equalEpochsRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Masters have the same configuration epoch',
   severities: ['warning'],
-  repairs: ['separateEpochs'],
+  repairKinds: ['separateEpochs'],
   reportAfterMs: 10_000,
   find: (snapshot) =>
-    groupBy(liveSlotOwnersIn(snapshot), ({ line }) => line.configEpoch)
+    groupBy(liveSlotOwnersIn(snapshot), ({ peerEntry: line }) => line.configEpoch)
       .filter((masters) => masters.length > 1)
       .map((masters) => {
-        const epoch = masters[0].line.configEpoch;
+        const epoch = masters[0].peerEntry.configEpoch;
         const nodes = masters.map((m) => m.node);
         return {
-          about: `${epoch}`,
+          subjectKey: `${epoch}`,
           what: text('{0} have the same configuration epoch, {1}', joinNames(nodes), epoch),
           why: text(
             'When nodes see two owners of a slot, they trust the one with the higher epoch. With equal epochs they may disagree permanently.',
           ),
           nodes: nodeIdsOf(nodes),
-          evidence: masters.map(({ reporter, line }) => peerEvidenceLine(reporter.node, line)),
+          evidence: masters.map(({ reporter, peerEntry: line }) => peerEvidenceLine(reporter.node, line)),
           remedy: { kind: 'separateEpochs', nodes: nodeIdsOf(nodes) },
         };
       }),
@@ -105,7 +108,7 @@ export const leftoverClusterEntriesRule = defineRule({
   optionalInputs: ['container'],
   summary: 'A node is listed that is silent, and that no container or pod has',
   severities: ['info'],
-  repairs: ['forgetNodes'],
+  repairKinds: ['forgetNodes'],
   reportAfterMs: 20_000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
@@ -118,7 +121,7 @@ export const leftoverClusterEntriesRule = defineRule({
       const address = `${peer.ip}:${peer.port}`;
       const forgetRepair = { kind: 'forgetNodes', clusterIds: [peer.id] } as const;
       const match = {
-        about: peer.id,
+        subjectKey: peer.id,
         why: text('The other nodes keep trying to reach it, and clients may be redirected to it.'),
         nodes: [],
         evidence: peerEvidenceLinesAbout(peer.id, members).slice(0, 6),
@@ -137,7 +140,7 @@ export const leftoverClusterEntriesRule = defineRule({
         ...match,
         what: text('The other nodes cannot reach {0}', address),
         remedy: text('{0} {1}', adviseCheckingRemoteMachine({ name: address }, snapshot), forgetAdvice),
-        withheld: forgetRepair,
+        repairOnRequest: forgetRepair,
       };
     });
   },
@@ -146,24 +149,26 @@ export const leftoverClusterEntriesRule = defineRule({
 /** Whether no container or pod belongs to a peer: no responding node has its id, and no silent node has its address. */
 export function hasPeerNoContainerOrPod(
   peer: ClusterPeer,
-  { nodes, absentMachines }: TopologySnapshot,
+  { nodes, unreachableMachines: absentMachines }: TopologySnapshot,
 ): boolean {
   if (peer.slots.length > 0 || absentMachines) return false;
   return !nodes.some((n) => {
     if (!hasContainerOrPod(n))
       return (
-        isNodeAtAddress(n, peer.ip, peer.port) && n.answer.kind === 'notAsked' && n.answer.reason === 'noPod'
+        isNodeAtAddress(n, peer.ip, peer.port) &&
+        n.pollResult.kind === 'notAsked' &&
+        n.pollResult.reason === 'noPod'
       );
-    if (n.answer.kind === 'data') return n.answer.cluster?.myId === peer.id;
+    if (n.pollResult.kind === 'data') return n.pollResult.cluster?.myId === peer.id;
     const mayBePeer = n.port === peer.port && (peer.ip === '' || n.container?.ip === undefined);
     return mayBePeer || isNodeAtAddress(n, peer.ip, peer.port);
   });
 }
 
 /** Whether a master that does not answer us shows signs of life. */
-export function maySilentMasterBeAlive({ ip, port }: ClusterPeer, snapshot: TopologySnapshot): boolean {
+export function mayUnresponsiveMasterBeAlive({ ip, port }: ClusterPeer, snapshot: TopologySnapshot): boolean {
   const node = findNodeAt(snapshot, ip, port);
-  return deniesUsAccess(node) || isMasterReportedByPeer(node, snapshot);
+  return deniesUsAccess(node) || isMasterAccordingToPeers(node, snapshot);
 }
 
 interface VotingMasters {
@@ -178,7 +183,7 @@ export function findLostMasterMajority(snapshot: TopologySnapshot): VotingMaster
   const voters = members[0]?.view.peers.filter((p) => hasMasterFlag(p) && p.slots.length > 0) ?? [];
   const respondingIds = new Set(members.map((m) => m.view.myId));
   const downVoters = voters.filter(
-    (peer) => !respondingIds.has(peer.id) && !maySilentMasterBeAlive(peer, snapshot),
+    (peer) => !respondingIds.has(peer.id) && !mayUnresponsiveMasterBeAlive(peer, snapshot),
   );
   return downVoters.length > 0 && downVoters.length * 2 >= voters.length ? { voters, downVoters } : undefined;
 }
@@ -189,7 +194,7 @@ export const lostMajorityRule = defineRule({
   optionalInputs: ['container'],
   summary: 'Too many masters are down to elect a replacement',
   severities: ['error'],
-  repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
+  repairKinds: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
@@ -198,12 +203,12 @@ export const lostMajorityRule = defineRule({
     const { voters, downVoters } = lostMajorityVoters;
     const downVoterIds = new Set(downVoters.map((p) => p.id));
     const replicasOfDownMasters = replicasIn(snapshot).filter(({ node }) => {
-      const self = members.find((m) => m.node === node)?.self;
+      const self = members.find((m) => m.node === node)?.ownEntry;
       return self?.masterId !== undefined && downVoterIds.has(self.masterId);
     });
     const downNodes = downVoters.flatMap((p) => findNodeAt(snapshot, p.ip, p.port) ?? []);
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       what: text(
         '{0} of {1} masters are not responding: there is no majority',
         downVoters.length,
@@ -235,7 +240,7 @@ export const notInClusterRule = defineRule({
   optionalInputs: ['container', 'config'],
   summary: 'A node is not part of the cluster that the others form',
   severities: ['error'],
-  repairs: ['reintroduceNodes'],
+  repairKinds: ['reintroduceNodes'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const { members, nonMembers: outsiders } = clusterMembershipOf(snapshot);
@@ -246,13 +251,13 @@ export const notInClusterRule = defineRule({
     )
       return [];
     const memberIds = new Set(members.map((m) => m.view.myId));
-    return outsiders.map(({ node, view, self }): RuleMatchDraft => {
+    return outsiders.map(({ node, view, ownEntry: self }): RuleMatchDraft => {
       const otherPeers = view.peers.filter((p) => p.id !== view.myId);
       const knowsNoPeers = otherPeers.length === 0;
       // If several nodes are new or silent, any of them may be the one that had the lost slots.
       const isOnlyCandidate =
         outsiders.length === 1 &&
-        snapshot.nodes.every((one) => !hasContainerOrPod(one) || 'server' in one.answer);
+        snapshot.nodes.every((one) => !hasContainerOrPod(one) || 'server' in one.pollResult);
       const formerMaster =
         knowsNoPeers && self.slots.length === 0 ? findLostMasterWithoutReplica(members) : undefined;
       if (formerMaster) return matchLostIdentity(node, formerMaster, members, isOnlyCandidate);
@@ -274,7 +279,7 @@ export const notInClusterRule = defineRule({
             settingEvidenceLine(node, 'cluster-config-file'),
           ...otherPeers.slice(0, 3).map((p) => peerEvidenceLine(node, p)),
         ],
-        explains: self.slots.length > 0 && !isInOtherCluster ? ['unassigned-slots', 'refuses-all'] : [],
+        symptoms: self.slots.length > 0 && !isInOtherCluster ? ['unassigned-slots', 'refuses-all'] : [],
         remedy:
           knowsNoPeers || !isInOtherCluster
             ? { kind: 'reintroduceNodes', nodes: [node.id] }
@@ -290,7 +295,7 @@ const findLostMasterWithoutReplica = (members: readonly ClusterMember[]): Cluste
     ({ id, flags, slots }) =>
       flags.includes('noaddr') &&
       slots.length > 0 &&
-      !members.some(({ self }) => self.id === id || self.masterId === id),
+      !members.some(({ ownEntry: self }) => self.id === id || self.masterId === id),
   );
 
 /** Joining the cluster would not bring its slots back, and only the user knows whether its files still exist. */
@@ -319,7 +324,7 @@ const matchLostIdentity = (
     quotedEvidenceLine(node, 'cluster_known_nodes:1'),
     ...peerEvidenceLinesAbout(formerMaster.id, members).slice(0, 3),
   ],
-  explains: ['owner-away', 'refuses-all', 'lost-majority'],
+  symptoms: ['owner-away', 'refuses-all', 'lost-majority'],
   remedy: text(
     'Start the node with its old volume. If that volume no longer exists, the node’s keys are lost. In that case, run “CLUSTER FORGET {0}” on the other nodes, then use {1}.',
     formerMaster.id,

@@ -30,7 +30,7 @@ import { withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
 import {
   findLostMasterMajority,
   hasPeerNoContainerOrPod,
-  maySilentMasterBeAlive,
+  mayUnresponsiveMasterBeAlive,
 } from './cluster-membership';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
@@ -40,7 +40,7 @@ export const slotOwnerDownRule = defineRule({
   optionalInputs: ['container'],
   summary: 'Slots are not served, because their master is not responding',
   severities: ['error'],
-  repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
+  repairKinds: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
@@ -50,7 +50,7 @@ export const slotOwnerDownRule = defineRule({
       view.peers.filter((peer) => peer.slots.length > 0 && !respondingIds.has(peer.id)),
     );
     return distinctBy(downOwners, ({ id }) => id)
-      .filter((peer) => !maySilentMasterBeAlive(peer, snapshot))
+      .filter((peer) => !mayUnresponsiveMasterBeAlive(peer, snapshot))
       .map((peer) => matchDownOwner(snapshot, members, peer));
   },
 });
@@ -62,15 +62,15 @@ function matchDownOwner(
 ): RuleMatchDraft {
   const node = findNodeAt(snapshot, peer.ip, peer.port);
   const name = node?.name ?? `${peer.ip}:${peer.port}`;
-  const replicas = members.filter((m) => m.self.masterId === peer.id);
+  const replicas = members.filter((m) => m.ownEntry.masterId === peer.id);
   return {
-    about: peer.id,
+    subjectKey: peer.id,
     what: text('Slots {0} are not served: their master {1} is not responding', formatSlots(peer.slots), name),
     why: text('Keys in these slots cannot be read or written.'),
     nodes: node ? [node.id] : [],
     evidence: peerEvidenceLinesAbout(peer.id, members).slice(0, 6),
     ...withholdRepairIfMasterOutsideEngine([node], remedyForDownOwner(node, replicas), snapshot),
-    explains: ['refuses-all'],
+    symptoms: ['refuses-all'],
   };
 }
 
@@ -93,7 +93,7 @@ export const clusterRejectsAllCommandsRule = defineRule({
   requiredInputs: ['cluster', 'config'],
   summary: 'All commands are rejected because some slots are not served',
   severities: ['error'],
-  repairs: ['allowPartialCoverage'],
+  repairKinds: ['allowPartialCoverage'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const downMembers = clusterMembersIn(snapshot).filter(
@@ -111,7 +111,7 @@ export const clusterRejectsAllCommandsRule = defineRule({
       return [];
     const nodes = downMembers.map((m) => m.node);
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       what: text('All commands are rejected, even for slots that are served'),
       why: text(
         'With cluster-require-full-coverage yes, a cluster with one missing slot rejects everything.',
@@ -130,7 +130,7 @@ export const twoSlotOwnersRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Slots have two owners',
   severities: ['error'],
-  repairs: ['agreeOnSlots'],
+  repairKinds: ['agreeOnSlots'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const claims = slotClaims(snapshot);
@@ -138,11 +138,11 @@ export const twoSlotOwnersRule = defineRule({
     if (slots.length === 0) return [];
     const rivalOwners = new Set(slots.flatMap(([first]) => claimOfSlot(claims, first)?.claimants ?? []));
     return {
-      about: formatSlots(slots),
+      subjectKey: formatSlots(slots),
       what: text('Slots {0} have two owners', formatSlots(slots)),
       why: text('Both owners accept writes for these slots, so the same key may have two different values.'),
       nodes: [...rivalOwners].map((m) => m.node.id),
-      evidence: [...rivalOwners].map((m) => peerEvidenceLine(m.node, m.self)),
+      evidence: [...rivalOwners].map((m) => peerEvidenceLine(m.node, m.ownEntry)),
       remedy: { kind: 'agreeOnSlots', slots },
     };
   },
@@ -154,20 +154,20 @@ export const unassignedSlotsRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Slots are unassigned',
   severities: ['error'],
-  repairs: ['coverSlots'],
+  repairKinds: ['coverSlots'],
   reportAfterMs: 3000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
     const slots = unownedSlots(snapshot);
     if (slots.length === 0) return [];
     const strayKeyLines = snapshot.nodes.flatMap((node) =>
-      (node.evidence?.strayKeys ?? [])
+      (node.evidence?.keysInUnassignedOrOpenSlots ?? [])
         .filter(({ slot }) => includesSlot(slots, slot))
         .map(({ slot, keys }) => inferredEvidenceLine(node, `keys in slot ${slot}: ${keys}`)),
     );
     const count = countSlots(slots);
     return {
-      about: formatSlots(slots),
+      subjectKey: formatSlots(slots),
       what:
         strayKeyLines.length > 0
           ? text('{0} slots are unassigned, and some contain keys: {1}', count, formatSlots(slots))
@@ -181,7 +181,7 @@ export const unassignedSlotsRule = defineRule({
         ...strayKeyLines.slice(0, 6),
       ],
       remedy: { kind: 'coverSlots', slots },
-      explains: ['refuses-all'],
+      symptoms: ['refuses-all'],
     };
   },
 });
@@ -192,7 +192,7 @@ export const slotViewsDifferRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Nodes disagree about the owner of slots',
   severities: ['error'],
-  repairs: ['agreeOnSlots'],
+  repairKinds: ['agreeOnSlots'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
@@ -212,7 +212,7 @@ export const slotViewsDifferRule = defineRule({
     if (slots.length === 0) return [];
     const disagreeingNodes = minorities.flat().map((m) => m.node);
     return {
-      about: `${joinNames(disagreeingNodes)} ${formatSlots(slots)}`,
+      subjectKey: `${joinNames(disagreeingNodes)} ${formatSlots(slots)}`,
       what: text(
         '{0} and the other nodes disagree about the owner of slots {1}',
         joinNames(disagreeingNodes),
@@ -243,15 +243,15 @@ function ownerLine({ view }: ClusterMember, slot = 0): string {
 
 /** Masters with slots and the number of their replicas, stopped ones included. */
 function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedSlotOwner & { replicas: number })[] {
-  const selfEntries = new Map(clusterMembersIn(snapshot).map(({ self }) => [self.id, self]));
+  const selfEntries = new Map(clusterMembersIn(snapshot).map(({ ownEntry: self }) => [self.id, self]));
   // An old master that returns follows the new one at once, but its peers hear of that only with its next ping.
   const masterIdOf = (peer: ClusterPeer): string | undefined =>
     peer.masterId ?? (peer.linkConnected ? selfEntries.get(peer.id)?.masterId : undefined);
   // A pod that does not answer may be that replica, at a new address.
-  const allAnswer = snapshot.nodes.every(({ answer }) => answer.kind === 'data');
+  const haveAllReplied = snapshot.nodes.every(({ pollResult }) => pollResult.kind === 'data');
   const hasLostPod = (peer: ClusterPeer): boolean =>
     snapshot.origin === 'kubernetes' &&
-    allAnswer &&
+    haveAllReplied &&
     !peer.linkConnected &&
     hasPeerNoContainerOrPod(peer, snapshot);
   return liveSlotOwnersIn(snapshot).map((master) => ({
@@ -259,7 +259,7 @@ function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedSlotOwner & 
     // A replica that has failed still counts, since it is reported as a node that is down. A replica whose pod is gone
     // does not count.
     replicas: master.reporter.view.peers.filter(
-      (p) => masterIdOf(p) === master.line.id && !p.flags.includes('noaddr') && !hasLostPod(p),
+      (p) => masterIdOf(p) === master.peerEntry.id && !p.flags.includes('noaddr') && !hasLostPod(p),
     ).length,
   }));
 }
@@ -271,12 +271,12 @@ export const masterWithoutReplicaRule = defineRule({
   optionalInputs: ['container'],
   summary: 'A master has no replica',
   severities: ['warning', 'info'],
-  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'attachReplica'],
+  repairKinds: ['startNodes', 'unpauseNodes', 'joinNetwork', 'attachReplica'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const counts = countReplicasPerMaster(snapshot);
     const areReplicasExpected =
-      counts.some((c) => c.replicas > 0) || snapshot.nodes.some((n) => n.intended === 'replica');
+      counts.some((c) => c.replicas > 0) || snapshot.nodes.some((n) => n.intendedRole === 'replica');
     if (!areReplicasExpected) return [];
     // A replica whose machine does not respond is covered by the finding about that machine.
     return counts
@@ -286,7 +286,9 @@ export const masterWithoutReplicaRule = defineRule({
         by: reporter,
         absentReplicas: findFutureReplicas(snapshot, node, reporter.view),
       }))
-      .filter(({ absentReplicas }) => !absentReplicas.some(({ container }) => container?.machineIsAway))
+      .filter(
+        ({ absentReplicas }) => !absentReplicas.some(({ container }) => container?.isMachineUnreachable),
+      )
       .map(({ node, by, absentReplicas }) => ({
         ...(hasNoReplicaByChoice(node, snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', node.name),
@@ -305,7 +307,7 @@ const attachReplicaRepair = ({ id }: NodeSnapshot) => ({ kind: 'attachReplica', 
 
 /** A pod that is down has a new address, so the cluster's entry for a replaced master does not lead to it. */
 function adviseWaitingForPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Text | undefined {
-  const downPods = nodes.filter(({ pod, answer }) => pod && answer.kind === 'unreachable');
+  const downPods = nodes.filter(({ pod, pollResult }) => pod && pollResult.kind === 'unreachable');
   if (downPods.length === 0 || !peers.some((peer) => hasMasterFlag(peer) && peer.slots.length === 0))
     return undefined;
   return text('Get {0} running first: an old master returns as a replica.', joinNames(downPods));
@@ -331,7 +333,7 @@ export const unevenReplicasRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Replicas are distributed unevenly over the masters',
   severities: ['info'],
-  repairs: ['spreadReplicas'],
+  repairKinds: ['spreadReplicas'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const counts = countReplicasPerMaster(snapshot);
@@ -340,7 +342,7 @@ export const unevenReplicasRule = defineRule({
     const maxCount = Math.max(...replicaCounts);
     if (counts.length < 2 || minCount === 0 || maxCount - minCount < 2) return [];
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       what: text('Replicas are distributed unevenly: {0} to {1} per master', minCount, maxCount),
       why: text('Masters with few replicas are at the greatest risk.'),
       nodes: [],
@@ -357,10 +359,10 @@ export const unreachableRedirectionRule = defineRule({
   requiredInputs: ['cluster', 'container', 'config'],
   summary: 'Clients on this machine are redirected to addresses that they cannot reach',
   severities: ['info'],
-  repairs: ['publishPort'],
+  repairKinds: ['publishPort'],
   find: (snapshot) => {
     const unreachableMembers = clusterMembersIn(snapshot).filter(({ node }) => {
-      const { addressReachable, config } = node.evidence ?? {};
+      const { isContainerAddressReachable: addressReachable, config } = node.evidence ?? {};
       const announcedAddress =
         config && (config.announceIp || config.announceHostname || config.announceClientIp);
       return addressReachable === false && announcedAddress === '';
@@ -368,14 +370,17 @@ export const unreachableRedirectionRule = defineRule({
     if (unreachableMembers.length === 0) return [];
     const nodes = unreachableMembers.map((m) => m.node);
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       what: text('Clients on this machine are redirected to addresses that they cannot reach'),
       why: text(
         'A cluster client connects to the address in MOVED replies, which here is inside a container network.',
       ),
       nodes: nodeIdsOf(nodes),
       evidence: evidenceOfFirstFew(unreachableMembers, (m) =>
-        inferredEvidenceLine(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
+        inferredEvidenceLine(
+          m.node,
+          `no connection from this machine to ${m.ownEntry.ip}:${m.ownEntry.port}`,
+        ),
       ),
       remedy: canPublishAllNodes(snapshot)
         ? { kind: 'publishPort', nodes: nodeIdsOf(nodes) }
@@ -392,8 +397,8 @@ function canPublishAllNodes({ nodes }: TopologySnapshot): boolean {
   return ports.size === nodes.length && nodes.every(canAnnounceHostname);
 }
 
-function canAnnounceHostname({ answer, container, port, evidence }: NodeSnapshot): boolean {
-  if (answer.kind !== 'data' || evidence?.engineIsAway !== false) return false;
+function canAnnounceHostname({ pollResult, container, port, evidence }: NodeSnapshot): boolean {
+  if (pollResult.kind !== 'data' || evidence?.isEngineRemote !== false) return false;
   const isPortUnmapped = container?.publishedPort === undefined || container?.publishedPort === port;
-  return isPortUnmapped && serverSupports(answer.server, 'clusterAnnounceHostname');
+  return isPortUnmapped && serverSupports(pollResult.server, 'clusterAnnounceHostname');
 }

@@ -12,7 +12,7 @@ import { defineRule, matchNodesWhere } from '../define-rule';
 
 /** The evidence can be a minute older than a change of what the nodes announce. */
 const cannotSearchOtherMasters = (node: NodeSnapshot) =>
-  node.evidence?.searchMisses?.length && myselfEntryOf(node)?.hostname === ANNOUNCED_LOOPBACK;
+  node.evidence?.portsUnreachableBySearch?.length && myselfEntryOf(node)?.hostname === ANNOUNCED_LOOPBACK;
 
 export const searchCannotReachMastersRule = defineRule({
   id: 'search-cut-off',
@@ -21,12 +21,12 @@ export const searchCannotReachMastersRule = defineRule({
   // Most clusters with the module never use it, and “status” must not fail for those.
   severities: ['info'],
   find: matchNodesWhere(cannotSearchOtherMasters, (nodes) => ({
-    about: 'cluster',
+    subjectKey: 'cluster',
     what: text('Search commands hang on {0}', joinFirstThreeNames(nodes)),
-    brief: text('Search commands hang'),
+    messageWithoutNodes: text('Search commands hang'),
     why: SEARCH_MODULE_HANGS_MESSAGE,
     evidence: nodes.slice(0, 5).map((node) => {
-      const { searchVersion, searchMisses = [] } = node.evidence ?? {};
+      const { searchVersion, portsUnreachableBySearch: searchMisses = [] } = node.evidence ?? {};
       const unreachableAddresses = searchMisses.map((port) => `${ANNOUNCED_LOOPBACK}:${port}`).join(', ');
       return inferredEvidenceLine(
         node,

@@ -1,6 +1,6 @@
 // Rules for the leftovers of a slot migration: open slots, and keys on a master that does not own them.
 
-import { peerReportOn } from '../../../core/model/answers/peer-reports';
+import { peerReportOn } from '../../../core/model/poll-results/peer-reports';
 import { type EvidenceLine, inferredEvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { formatSlots, toSlotRanges } from '../../../core/model/slot-ranges';
 import { strandedKeysOn } from '../../../core/model/slots/stranded-keys';
@@ -25,7 +25,7 @@ export const openSlotsRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'A slot migration was started but not completed',
   severities: ['error', 'warning'],
-  repairs: ['closeSlots'],
+  repairKinds: ['closeSlots'],
   reportAfterMs: 15_000,
   find: (snapshot) => {
     const similarSlots = groupBy(findOpenSlots(snapshot), (openSlot) =>
@@ -51,7 +51,7 @@ function matchOpenSlots(
   const peerId = involvedMembers[0]?.view.open.find(({ slot }) => slot === first.slot)?.peerId;
   const unqueriedPeer = snapshot.nodes.find((node) => peerId && peerReportOn(node, snapshot)?.id === peerId);
   return {
-    about: `${state} ${ranges}`,
+    subjectKey: `${state} ${ranges}`,
     severity: state === 'severalWithKeys' || state === 'notOwner' ? 'error' : 'warning',
     what: unqueriedPeer
       ? text(
@@ -110,7 +110,7 @@ function findOpenSlots(snapshot: TopologySnapshot): OpenSlotParticipants[] {
 
 /** From version 8.0 on, Valkey replicates open slots. A replica merely repeats those of its master. */
 function isReplicatedFromMaster(
-  { self }: ClusterMember,
+  { ownEntry: self }: ClusterMember,
   slot: number,
   members: readonly ClusterMember[],
 ): boolean {
@@ -132,7 +132,7 @@ function classifyOpenSlot({ slot, migrating, importing, owners }: OpenSlotPartic
 }
 
 const keyCountInSlot = ({ evidence }: NodeSnapshot, slot: number): number | undefined =>
-  evidence?.strayKeys?.find((k) => k.slot === slot)?.keys;
+  evidence?.keysInUnassignedOrOpenSlots?.find((k) => k.slot === slot)?.keys;
 
 const memberNames = (members: readonly ClusterMember[]) => members.map((m) => m.node.name).join(', ');
 
@@ -165,7 +165,7 @@ export const strandedKeysRule = defineRule({
   requiredInputs: ['cluster', 'keys'],
   summary: 'A master has keys in slots that it does not own',
   severities: ['error'],
-  repairs: ['returnKeys'],
+  repairKinds: ['returnKeys'],
   reportAfterMs: 5000,
   find: matchEachNodeOf(clusterMembersIn, ({ node }, snapshot) => {
     const strandedKeys = strandedKeysOn(node);

@@ -16,14 +16,14 @@ export const timeSeriesSeesOneShardRule = defineRule({
     if (masters.length < 2 || unrefreshedMasters.length === 0 || !usages.some(({ isUsed }) => isUsed))
       return [];
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       // Commands that name their key are not affected.
       severity: usages.some(({ isQueriedByLabel }) => isQueriedByLabel) ? 'warning' : 'info',
       what: text(
         'Time series queries by label may see only one shard on {0}',
         joinFirstThreeNames(unrefreshedMasters),
       ),
-      brief: text('Label queries incomplete'),
+      messageWithoutNodes: text('Label queries incomplete'),
       why: text(
         'Before Redis 8.10, the time series module forgets the other masters when its server restarts. TS.MRANGE and TS.MGET then leave out their series, without an error.',
       ),

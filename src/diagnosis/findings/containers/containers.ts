@@ -1,7 +1,7 @@
 import { formatBytes } from '../../../core/model/format';
 import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
 import { isPaused } from '../../../core/model/node-presence';
-import type { ModulesEvidence } from '../../../core/model/observed/evidence/engine';
+import type { DuplicateModulesEvidence } from '../../../core/model/observed/evidence/engine';
 import {
   inferredEvidenceLine,
   nodeIdsOf,
@@ -31,28 +31,34 @@ export const cutOffFromNetworkRule = defineRule({
   requiredInputs: ['container'],
   summary: 'A running node is connected to no network',
   severities: ['error'],
-  repairs: ['joinNetwork'],
+  repairKinds: ['joinNetwork'],
   find: (snapshot) =>
-    [...new Set(snapshot.nodes.flatMap(({ container }) => container?.cutOffFrom ?? []))].map((network) => {
-      const cutOffNodes = snapshot.nodes.filter(({ container }) => container?.cutOffFrom === network);
-      return {
-        what:
-          cutOffNodes.length === 1
-            ? text('{0} is cut off from its network', joinNames(cutOffNodes))
-            : text(
-                '{0} nodes are cut off from their network: {1}',
-                cutOffNodes.length,
-                joinFirstThreeNames(cutOffNodes),
-              ),
-        why: text('A node that is cut off keeps running, but neither clients nor other nodes can reach it.'),
-        nodes: nodeIdsOf(cutOffNodes),
-        evidence: evidenceOfFirstFew(cutOffNodes, (node) =>
-          inferredEvidenceLine(node, `${requireContainer(node).status}; networks: -`),
-        ),
-        remedy: reconnectRemedy(cutOffNodes, network),
-        explains: symptomsOfUnresponsiveNodes(cutOffNodes, snapshot),
-      };
-    }),
+    [...new Set(snapshot.nodes.flatMap(({ container }) => container?.disconnectedFromNetwork ?? []))].map(
+      (network) => {
+        const cutOffNodes = snapshot.nodes.filter(
+          ({ container }) => container?.disconnectedFromNetwork === network,
+        );
+        return {
+          what:
+            cutOffNodes.length === 1
+              ? text('{0} is cut off from its network', joinNames(cutOffNodes))
+              : text(
+                  '{0} nodes are cut off from their network: {1}',
+                  cutOffNodes.length,
+                  joinFirstThreeNames(cutOffNodes),
+                ),
+          why: text(
+            'A node that is cut off keeps running, but neither clients nor other nodes can reach it.',
+          ),
+          nodes: nodeIdsOf(cutOffNodes),
+          evidence: evidenceOfFirstFew(cutOffNodes, (node) =>
+            inferredEvidenceLine(node, `${requireContainer(node).status}; networks: -`),
+          ),
+          remedy: reconnectRemedy(cutOffNodes, network),
+          symptoms: symptomsOfUnresponsiveNodes(cutOffNodes, snapshot),
+        };
+      },
+    ),
 });
 
 /** Certificates that have expired or soon will. The repair renews all of them, because they were issued together. */
@@ -61,7 +67,7 @@ export const expiringCertificateRule = defineRule({
   requiredInputs: ['container'],
   summary: 'TLS certificates have expired, or will within a month',
   severities: ['error', 'info'],
-  repairs: ['renewCertificates'],
+  repairKinds: ['renewCertificates'],
   find: ({ nodes }) => {
     const nodesWithCertificate = nodes.filter((node) => node.evidence?.certificate);
     const expiringNodes = nodesWithCertificate.filter(
@@ -71,7 +77,7 @@ export const expiringCertificateRule = defineRule({
     const expiredNodes = expiringNodes.filter((node) => remainingValidityMs(node) <= 0);
     const names = joinNames(expiredNodes.length > 0 ? expiredNodes : expiringNodes);
     return {
-      about: 'certificates',
+      subjectKey: 'certificates',
       severity: expiredNodes.length > 0 ? 'error' : 'info',
       what:
         expiredNodes.length > 0
@@ -91,7 +97,7 @@ export const expiringCertificateRule = defineRule({
 
 /** Expiry, in ms since 1970. A certificate is worthless once its authority's has expired. */
 function certificateExpiryOf({ evidence }: NodeSnapshot): number {
-  const { until, authorityUntil } = evidence?.certificate ?? {};
+  const { expiresAt: until, caExpiresAt: authorityUntil } = evidence?.certificate ?? {};
   return Math.min(until ?? Number.POSITIVE_INFINITY, authorityUntil ?? Number.POSITIVE_INFINITY);
 }
 
@@ -107,7 +113,7 @@ export const certificateMissesAddressRule = defineRule({
   requiredInputs: ['container'],
   summary: 'A TLS certificate does not cover the current address of its node',
   severities: ['warning', 'info'],
-  repairs: ['renewCertificates'],
+  repairKinds: ['renewCertificates'],
   find: matchEachNode((node) => {
     const { certificate, container } = node.evidence ?? {};
     const { ip } = node.container ?? {};
@@ -146,8 +152,11 @@ export const serverHangsRule = defineRule({
         'Its server is executing a long command or script. In a cluster, Redis 7.2 to 8.0 can also get stuck in an endless loop when failover messages arrive out of order and nodes are listed as replicas of each other.',
       ),
       evidence: [
-        quotedEvidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
-        inferredEvidenceLine(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
+        quotedEvidenceLine(node, node.pollResult.kind === 'unreachable' ? node.pollResult.cause : ''),
+        inferredEvidenceLine(
+          node,
+          `CPU: ${Math.round((node.evidence?.cpuCoresUsed ?? 0) * 100)} % of a core`,
+        ),
       ],
       remedy: node.evidence?.isStartedByHand
         ? text(
@@ -156,20 +165,20 @@ export const serverHangsRule = defineRule({
         : text(
             'If you know what the server is working on, wait. Otherwise restart the node, which loses what it has not saved: it does not respond even to SHUTDOWN or SCRIPT KILL.',
           ),
-      explains: symptomsOfUnresponsiveNodes([node], snapshot),
+      symptoms: symptomsOfUnresponsiveNodes([node], snapshot),
     };
   }),
 });
 
-export const isRunningButTimingOut = ({ container, answer }: NodeSnapshot): boolean =>
-  container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
+export const isRunningButTimingOut = ({ container, pollResult }: NodeSnapshot): boolean =>
+  container?.state === 'running' && pollResult.kind === 'unreachable' && pollResult.reason === 'timeout';
 
 const isBusy = (node: NodeSnapshot): boolean =>
-  isRunningButTimingOut(node) && (node.evidence?.coreShare ?? 0) >= MIN_BUSY_CORE_SHARE;
+  isRunningButTimingOut(node) && (node.evidence?.cpuCoresUsed ?? 0) >= MIN_BUSY_CORE_SHARE;
 
 interface NodeWithDuplicateModules {
   readonly node: NodeSnapshot;
-  readonly modules: ModulesEvidence;
+  readonly modules: DuplicateModulesEvidence;
 }
 
 /**
@@ -181,13 +190,13 @@ export const modulesLoadedTwiceRule = defineRule({
   requiredInputs: ['container'],
   summary: 'A module is configured twice, so the server exits at startup',
   severities: ['error', 'warning'],
-  repairs: ['startNodes', 'loadModulesOnce'],
+  repairKinds: ['startNodes', 'loadModulesOnce'],
   find: ({ nodes }) => {
     const affectedNodes = nodes.flatMap((node): NodeWithDuplicateModules[] =>
-      node.evidence?.modules ? [{ node, modules: node.evidence.modules }] : [],
+      node.evidence?.duplicateModules ? [{ node, modules: node.evidence.duplicateModules }] : [],
     );
-    const runningNodes = affectedNodes.filter(({ node }) => node.answer.kind === 'data');
-    const exitedNodes = affectedNodes.filter(({ modules }) => modules.ended !== undefined);
+    const runningNodes = affectedNodes.filter(({ node }) => node.pollResult.kind === 'data');
+    const exitedNodes = affectedNodes.filter(({ modules }) => modules.exitMessage !== undefined);
     return [
       ...exitedNodes.map((one) => matchExitedNode(one, exitedNodes)),
       ...(runningNodes.length > 0 ? [matchNodesThatWillExit(runningNodes)] : []),
@@ -210,9 +219,9 @@ function matchExitedNode(
     what: text('{0} exited because it had to load a module twice', node.name),
     why: MODULES_LOADED_TWICE_EXPLANATION,
     nodes: [node.id],
-    evidence: [quotedEvidenceLine(node, modules.ended ?? ''), ...moduleLines({ node, modules })],
+    evidence: [quotedEvidenceLine(node, modules.exitMessage ?? ''), ...moduleLines({ node, modules })],
     remedy: { kind: isStopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] },
-    explains: symptomsOfExit(allExited.map((one) => one.node)),
+    symptoms: symptomsOfExit(allExited.map((one) => one.node)),
   };
 }
 
@@ -237,11 +246,11 @@ export const noVolumeRule = defineRule({
   requiredInputs: ['container', 'config'],
   summary: 'A node stores its data in its container, not on a volume',
   severities: ['info'],
-  repairs: ['recreateWithVolume'],
+  repairKinds: ['recreateWithVolume'],
   find: (snapshot) => {
     const nodesWithoutVolume = snapshot.nodes.flatMap((node) => {
       const { config, container } = node.evidence ?? {};
-      if (!config?.persistent || !container) return [];
+      if (!config?.hasPersistence || !container) return [];
       const mounts = container.mounts.map(({ destination }) => destination);
       return mounts.some((mount) => isWithinPath(config.dir, mount)) ? [] : { node, dir: config.dir, mounts };
     });
@@ -273,7 +282,8 @@ export const noVolumeRule = defineRule({
 function wasOomKilled(node: NodeSnapshot): boolean {
   const { oomKilled, restartCount = 0 } = processFactsOf(node) ?? {};
   // A pod reports its last end for as long as it exists.
-  const isLongAgo = node.pod && 'server' in node.answer && (node.answer.server.uptimeSeconds ?? 0) > 3600;
+  const isLongAgo =
+    node.pod && 'server' in node.pollResult && (node.pollResult.server.uptimeSeconds ?? 0) > 3600;
   return (
     oomKilled === true && !isLongAgo && (containerStatusOf(node)?.state !== 'running' || restartCount > 0)
   );
@@ -299,7 +309,7 @@ export const outOfMemoryRule = defineRule({
       remedy: text(
         'Give the container more memory, or set maxmemory well below the container’s memory limit.',
       ),
-      explains: symptomsOfExit([node]),
+      symptoms: symptomsOfExit([node]),
     };
   }),
 });
@@ -310,7 +320,7 @@ export const containerPausedRule = defineRule({
   requiredInputs: ['container'],
   summary: 'A container is paused',
   severities: ['warning'],
-  repairs: ['unpauseNodes'],
+  repairKinds: ['unpauseNodes'],
   find: matchNodesWhere(isPaused, (pausedNodes, snapshot) => {
     const pausedByUs = pausedNodes.filter(({ evidence }) => evidence?.isPausedByUs);
     return {
@@ -331,7 +341,7 @@ export const containerPausedRule = defineRule({
         quotedEvidenceLine(node, requireContainer(node).status),
       ),
       remedy: { kind: 'unpauseNodes', nodes: nodeIdsOf(pausedNodes) },
-      explains: symptomsOfUnresponsiveNodes(pausedNodes, snapshot),
+      symptoms: symptomsOfUnresponsiveNodes(pausedNodes, snapshot),
     };
   }),
 });
@@ -343,7 +353,7 @@ export const portTakenRule = defineRule({
   summary: 'Two containers need the same port of the host',
   severities: ['warning'],
   find: matchEachNode((node) => {
-    const conflict = node.evidence?.container?.portTaken;
+    const conflict = node.evidence?.container?.portConflict;
     if (!conflict) return undefined;
     const isOnHostNetwork = networksOf(node)?.includes(HOST_NETWORK);
     return {
@@ -368,7 +378,7 @@ export const portTakenRule = defineRule({
           : text('Recreate one of the containers with a different port.'),
         [node],
       ),
-      explains: symptomsOfExit([node]),
+      symptoms: symptomsOfExit([node]),
     };
   }),
 });

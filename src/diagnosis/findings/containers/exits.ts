@@ -55,7 +55,7 @@ function findExitCause({ evidence }: NodeSnapshot): ExitCause | undefined {
 function exitLogLines(node: NodeSnapshot): EvidenceLine[] {
   const { fatalLine, settings, log = [] } = node.evidence ?? {};
   const lines = fatalLine === undefined ? log.slice(-2).map(({ message }) => message) : [fatalLine];
-  const settingLines = (findExitCause(node)?.settings ?? []).flatMap((name) =>
+  const settingLines = (findExitCause(node)?.causingSettings ?? []).flatMap((name) =>
     settings?.[name] ? `${name} ${settings[name]}` : [],
   );
   return [...lines, ...(settingLines.length > 0 ? [settingLines.join(' … ')] : [])].map((line) =>
@@ -72,7 +72,7 @@ const adviseReadingLog = (node: NodeSnapshot): Text =>
 const DELIBERATE_EXIT_CODES: readonly number[] = [0, 130, 137, 143];
 
 function hasExitedAbnormally(node: NodeSnapshot): boolean {
-  const { state, machineIsAway } = node.container ?? {};
+  const { state, isMachineUnreachable: machineIsAway } = node.container ?? {};
   if ((state !== 'exited' && state !== 'created') || machineIsAway) return false;
   return (
     !DELIBERATE_EXIT_CODES.includes(node.evidence?.container?.exitCode ?? 0) ||
@@ -86,7 +86,7 @@ export const containerExitedRule = defineRule({
   optionalInputs: ['log', 'config'],
   summary: 'A container exited by itself, or could not be started',
   severities: ['error'],
-  repairs: ['startNodes'],
+  repairKinds: ['startNodes'],
   find: (snapshot) =>
     groupBy(
       snapshot.nodes.filter(hasExitedAbnormally),
@@ -120,13 +120,13 @@ function matchExit(
   return {
     ...match,
     what: text('{0} exited: {1}', joinFirstThreeNames(nodes), cause),
-    brief: text('exited: {0}', cause),
+    messageWithoutNodes: text('exited: {0}', cause),
     why:
       exitCause === CRASH_EXPLANATION
         ? CRASH_EXPLANATION.advice
         : text('Until the cause is fixed, the server is likely to exit again each time it is started.'),
     remedy: exitCause === CRASH_EXPLANATION ? startRepair : (exitCause?.advice ?? adviseReadingLog(first)),
-    explains: symptomsOfUnresponsiveNodes(nodes, snapshot),
+    symptoms: symptomsOfUnresponsiveNodes(nodes, snapshot),
   };
 }
 
@@ -145,7 +145,7 @@ export const containerRestartingRule = defineRule({
         cause === undefined
           ? text('The container of {0} keeps restarting', node.name)
           : text('The container of {0} keeps restarting: {1}', node.name, cause),
-      ...(cause !== undefined && { brief: text('keeps restarting ({0})', cause) }),
+      ...(cause !== undefined && { messageWithoutNodes: text('keeps restarting ({0})', cause) }),
       why: text(
         'Its server exits shortly after each start, so it cannot serve clients, and other nodes keep losing their connection to it.',
       ),
@@ -157,7 +157,7 @@ export const containerRestartingRule = defineRule({
       ...((exitCause === DAMAGED_AOF_EXPLANATION && repairAofInPodRemedy(node, snapshot)) || {
         remedy: exitCause?.advice ?? adviseReadingLog(node),
       }),
-      explains: symptomsOfUnresponsiveNodes([node], snapshot),
+      symptoms: symptomsOfUnresponsiveNodes([node], snapshot),
     };
   }),
 });
@@ -170,28 +170,31 @@ export const serverNotListeningRule = defineRule({
   summary: 'A container is running, but its server is not',
   severities: ['error'],
   reportAfterMs: 10_000,
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: matchEachNode((node, snapshot) => {
     const settingsMatch = matchNoIpv4Listener(node, snapshot);
     if (settingsMatch) return settingsMatch;
     const lastEntry = node.evidence?.log?.at(-1);
     const line = node.evidence?.fatalLine ?? (lastEntry?.at === undefined ? lastEntry?.message : undefined);
     if (node.pod && node.pod.state !== 'running') return undefined;
-    if (line === undefined || !isNotListening(node.answer) || isInRestartLoop(node)) return undefined;
+    if (line === undefined || !isNotListening(node.pollResult) || isInRestartLoop(node)) return undefined;
     const exitCause = findExitCause(node);
     return {
       what: text('{0} accepts no connections: {1}', node.name, exitCause?.cause ?? line),
       why: text('Its container is running, but its log does not show a running server.'),
       evidence: exitLogLines(node),
       remedy: exitCause?.advice ?? adviseReadingLog(node),
-      explains: [...symptomsOfUnresponsiveNodes([node], snapshot), { rules: ['server-down'], on: [node.id] }],
+      symptoms: [
+        ...symptomsOfUnresponsiveNodes([node], snapshot),
+        { rules: ['server-down'], onlyOnNodeIds: [node.id] },
+      ],
     };
   }),
 });
 
 /** A server that runs, but has no IPv4 listener. */
 function matchNoIpv4Listener(node: NodeSnapshot, snapshot: TopologySnapshot): NodeMatchDraft | undefined {
-  if (!isNotListening(node.answer) || node.evidence?.fatalLine !== undefined) return undefined;
+  if (!isNotListening(node.pollResult) || node.evidence?.fatalLine !== undefined) return undefined;
   const bindAddresses = boundAddresses(node);
   const hasNoPort = node.evidence?.settings?.port === '0' && !settingValueOf(node, 'tls-port');
   if (!hasNoPort && (bindAddresses.length === 0 || !bindAddresses.every((address) => address.includes(':'))))
@@ -208,10 +211,10 @@ function matchNoIpv4Listener(node: NodeSnapshot, snapshot: TopologySnapshot): No
         : text('Add {0} to the bind line of {1}.', node.container?.ip ?? '127.0.0.1', node.name),
       [node],
     ),
-    explains: [
+    symptoms: [
       ...symptomsOfUnresponsiveNodes([node], snapshot),
       ...symptomsOfRefusingNodes([node], snapshot),
-      { rules: ['bus-unreachable'], on: [node.id] },
+      { rules: ['bus-unreachable'], onlyOnNodeIds: [node.id] },
     ],
   };
 }

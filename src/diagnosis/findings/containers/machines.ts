@@ -21,7 +21,7 @@ export const machineUnresponsiveRule = defineRule({
   summary: 'A machine of a Swarm is not responding',
   severities: ['warning'],
   find: (snapshot) => {
-    const unresponsiveNodes = snapshot.nodes.filter(({ container }) => container?.machineIsAway);
+    const unresponsiveNodes = snapshot.nodes.filter(({ container }) => container?.isMachineUnreachable);
     const unlistedMachineMatches = unlistedMachinesWithNodes(snapshot).map((machine) =>
       machineMatch(machine, 'unseen', [], {
         what: text(
@@ -58,11 +58,11 @@ export const machineStoppedRule = defineRule({
   requiredInputs: ['container'],
   summary: 'All nodes on a machine of a Swarm are stopped',
   severities: ['info'],
-  repairs: ['startNodes'],
+  repairKinds: ['startNodes'],
   reportAfterMs: 5000,
   find: ({ nodes }) => {
     const isStopped = ({ container }: NodeSnapshot) =>
-      container?.state === 'exited' && !container?.machineIsAway;
+      container?.state === 'exited' && !container?.isMachineUnreachable;
     // If nothing runs anywhere, that is deliberate.
     const machines = nodes.some(({ container }) => container?.state === 'running')
       ? swarmMachinesOf(nodes)
@@ -89,13 +89,14 @@ export const singlePointOfFailureRule = defineRule({
   requiredInputs: ['container'],
   summary: 'If one machine of a Swarm fails, the others cannot take over',
   severities: ['warning'],
-  repairs: ['spreadMasters'],
+  repairKinds: ['spreadMasters'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const machines = swarmMachinesOf(snapshot.nodes);
     // While one machine does not respond, every other may be a single point of failure. That ends when the machine
     // returns.
-    if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.machineIsAway)) return [];
+    if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.isMachineUnreachable))
+      return [];
     return [
       ...matchShardsOnOneMachine(machines, snapshot),
       ...matchMasterMajorityOnMachine(snapshot),
@@ -115,7 +116,7 @@ const machineMatch = (
   nodes: readonly NodeSnapshot[],
   description: Pick<RuleMatchDraft, 'what' | 'why' | 'remedy'>,
 ): RuleMatchDraft => ({
-  about: `${keyPrefix}:${machine}`,
+  subjectKey: `${keyPrefix}:${machine}`,
   nodes: nodeIdsOf(nodes),
   // The engines say where a node is. The nodes themselves do not know.
   evidence: [],

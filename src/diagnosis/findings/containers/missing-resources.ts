@@ -4,7 +4,7 @@ import { type FindingRule, inferredEvidenceLine } from '../../../core/model/rule
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
 import { userActionTitle } from '../../../core/model/user-actions';
-import { shellAccessOf, topologyLabCommandLine } from '../../repair-plans/manual-steps';
+import { cliAccessEvidenceOf, topologyLabCommandLine } from '../../repair-plans/manual-steps';
 import { defineRule, evidenceOfFirstFew } from '../define-rule';
 
 /**
@@ -41,14 +41,14 @@ const resourcesRemovedRule = defineRule({
   requiredInputs: ['container'],
   summary: 'Containers or the network were removed, but the volumes are still there',
   severities: ['error', 'warning'],
-  repairs: ['rebuild'],
+  repairKinds: ['rebuild'],
   // While a node is added or removed, its volume is without a container for a moment.
   reportAfterMs: 3000,
-  find: ({ name, nodes, missing }) => {
+  find: ({ name, nodes, missingParts: missing }) => {
     if (!missing) return [];
-    const isDown = missing.network || missing.holder || nodes.length === 0;
+    const isDown = missing.isNetworkMissing || missing.isNetworkHolderMissing || nodes.length === 0;
     return {
-      about: 'parts',
+      subjectKey: 'parts',
       severity: isDown ? 'error' : 'warning',
       what: describeMissingParts(name, missing),
       why: text(
@@ -56,10 +56,10 @@ const resourcesRemovedRule = defineRule({
       ),
       nodes: [],
       evidence: evidenceOfFirstFew(missing.nodes, (node) =>
-        inferredEvidenceLine(node, `volume ${node.remains.volumeName}`),
+        inferredEvidenceLine(node, `volume ${node.leftoverVolume.volumeName}`),
       ),
       remedy: { kind: 'rebuild' },
-      explains: [MISSING_NODE_SYMPTOMS, isDown && ['cut-off', 'exited']],
+      symptoms: [MISSING_NODE_SYMPTOMS, isDown && ['cut-off', 'exited']],
     };
   },
 });
@@ -74,7 +74,7 @@ const unfinishedRestoreRule = defineRule({
     if (!unfinishedRestore) return [];
     const { source, backup, volume, isDataWhole } = unfinishedRestore;
     const commonFields = {
-      about: 'data',
+      subjectKey: 'data',
       what: text('The restore or import of "{0}" has not finished', source),
       nodes: [],
       evidence: [],
@@ -86,7 +86,7 @@ const unfinishedRestoreRule = defineRule({
         remedy: text('The next operation on the topology lets them in again.'),
       };
     const keepDataCommand = shellCommandLine(
-      ...(shellAccessOf(snapshot).docker ?? ['docker']),
+      ...(cliAccessEvidenceOf(snapshot).docker ?? ['docker']),
       'volume',
       'rm',
       volume,
@@ -103,7 +103,7 @@ const unfinishedRestoreRule = defineRule({
               userActionTitle('restore'),
               backup,
             ),
-      commands: [
+      shellCommands: [
         backup === undefined ? keepDataCommand : topologyLabCommandLine(snapshot, 'restore', backup, '--yes'),
       ],
     };

@@ -19,7 +19,7 @@ export const networkPartitionedRule = defineRule({
     const partition = observedPartitionOf(snapshot);
     if (!partition) return [];
     return {
-      about: 'network',
+      subjectKey: 'network',
       severity: partitionHurtsClients(partition, snapshot) ? 'error' : 'warning',
       what: describePartition(partition),
       why: text(
@@ -27,13 +27,13 @@ export const networkPartitionedRule = defineRule({
         describePartitionImpact(partition, snapshot),
       ),
       nodes: nodeIdsOf(partition.sides[0].nodes),
-      evidence: partition.sides.map(({ nodes: [node], masters, down }) => {
+      evidence: partition.sides.map(({ nodes: [node], masters, nodesSeenAsDown: down }) => {
         const message = `on its side, master: ${joinNames(masters) || 'none'}; considered down: ${joinNames(down) || 'none'}`;
         return node && inferredEvidenceLine(node, message);
       }),
       remedy: text('Use {0}.', userActionTitle('heal')),
       // An interrupted heal leaves writes paused, and ending that by hand would let a replaced master accept more of them.
-      explains: ['too-few-good-replicas', partition.isUnfinished && 'writes-paused'],
+      symptoms: ['too-few-good-replicas', partition.isUnfinished && 'writes-paused'],
     };
   },
 });

@@ -32,7 +32,7 @@ function dataFileUsesIn({ nodes }: TopologySnapshot): DataFileUse[] {
       : [];
   });
   const otherServers = groupBy(
-    nodes.flatMap(({ evidence }) => evidence?.otherServers ?? []),
+    nodes.flatMap(({ evidence }) => evidence?.serversSharingDataFiles ?? []),
     ({ id }) => id,
   );
   return [
@@ -50,8 +50,11 @@ export const sharedDataFilesRule = defineRule({
   find: (snapshot) => {
     const sharedFiles = groupBy(
       dataFileUsesIn(snapshot),
-      ({ machine, place }) => `${machine} ${place}`,
-    ).filter((uses) => uses.length > 1 && uses.some(({ writes }) => writes) && uses.some(({ id }) => id));
+      ({ machine, hostPath: place }) => `${machine} ${place}`,
+    ).filter(
+      (uses) =>
+        uses.length > 1 && uses.some(({ isWrittenByServer: writes }) => writes) && uses.some(({ id }) => id),
+    );
     return groupBy(sharedFiles, (uses) => uses.map(({ name }) => name).join()).map(
       (files): RuleMatchDraft => {
         const [servers] = files;
@@ -59,18 +62,18 @@ export const sharedDataFilesRule = defineRule({
         const settings = files.map(([{ setting }]) => setting);
         const consequences = settings.map((setting) => CONSEQUENCE_BY_SETTING[setting]);
         return {
-          about: [...ids, ...settings].join(' '),
+          subjectKey: [...ids, ...settings].join(' '),
           what: text(
             '{0} store their data in the same place: {1}',
             joinFirstThreeNames(servers),
-            files.map(([{ place }]) => place).join(', '),
+            files.map(([{ hostPath: place }]) => place).join(', '),
           ),
-          brief: text('shares its data files with another server'),
+          messageWithoutNodes: text('shares its data files with another server'),
           why: joinTexts(consequences, ' ') ?? text(''),
           nodes: ids,
-          evidence: evidenceOfFirstFew(files.flat(), ({ name, setting, place }) => ({
+          evidence: evidenceOfFirstFew(files.flat(), ({ name, setting, hostPath: place }) => ({
             node: name,
-            words: `(${setting} → ${place})`,
+            content: `(${setting} → ${place})`,
           })),
           remedy: text(
             'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',

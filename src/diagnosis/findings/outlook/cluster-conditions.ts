@@ -1,7 +1,7 @@
-import { isPeerReachable } from '../../../core/model/answers/peer-reports';
-import { claimedSlotsOf, isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf, isMasterAccordingToPeers } from '../../../core/model/cluster-facts';
 import { isUnpolledWithoutProblem } from '../../../core/model/health/node-health';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { isPeerReachable } from '../../../core/model/poll-results/peer-reports';
 import { isMajority } from '../../../core/model/sizes';
 import type { ClusterPeer, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -51,8 +51,8 @@ function isElectionDue(snapshot: TopologySnapshot): boolean {
 
 const majorityCondition: FailoverConditionDefinition = {
   id: 'quorum',
-  what: text('If any one master fails, a majority of the masters can still vote'),
-  rules: ['lost-majority', 'too-few-masters'],
+  description: text('If any one master fails, a majority of the masters can still vote'),
+  violatingRuleIds: ['lost-majority', 'too-few-masters'],
   canFailOverAnyway: (violations, snapshot) => violations.length === 0 && isElectionDue(snapshot),
   check: (snapshot) => {
     if (clusterMembersIn(snapshot).length === 0)
@@ -73,8 +73,8 @@ const majorityCondition: FailoverConditionDefinition = {
 
 const busCondition: FailoverConditionDefinition = {
   id: 'votes',
-  what: text('The nodes reach each other over the cluster bus'),
-  rules: ['bus-unreachable', 'cut-peers', 'drifted-address'],
+  description: text('The nodes reach each other over the cluster bus'),
+  violatingRuleIds: ['bus-unreachable', 'cut-peers', 'drifted-address'],
   // An election needs only most of the masters.
   canFailOverAnyway: () => true,
   check: (snapshot) => checkViewsAvailable(snapshot) ?? checkPingReplies(snapshot),
@@ -96,8 +96,8 @@ function checkPingReplies(snapshot: TopologySnapshot): UnconfirmedOutcome {
 
 const membershipCondition: FailoverConditionDefinition = {
   id: 'peers',
-  what: text('The nodes agree on the members and their slots'),
-  rules: ['same-node-id', 'not-in-cluster', 'cluster-never-created', 'two-owners', 'views-differ'],
+  description: text('The nodes agree on the members and their slots'),
+  violatingRuleIds: ['same-node-id', 'not-in-cluster', 'cluster-never-created', 'two-owners', 'views-differ'],
   canFailOverAnyway: () => true,
   check: checkViewsAvailable,
 };
@@ -108,7 +108,7 @@ function checkViewsAvailable({ nodes }: TopologySnapshot): UnconfirmedOutcome {
     notCheckedIfCommandUnavailable(
       nodes,
       'CLUSTER NODES',
-      ({ answer }) => answer.kind === 'data' && !answer.cluster,
+      ({ pollResult }) => pollResult.kind === 'data' && !pollResult.cluster,
     )
   );
 }
@@ -125,15 +125,15 @@ function mastersOfStoppedShards(snapshot: TopologySnapshot): { readonly name: st
 
 const clusterCandidateCondition: FailoverConditionDefinition = {
   id: 'candidate',
-  what: text('Every master has a replica that can be elected'),
-  rules: ['bare-master', 'failover-disabled'],
+  description: text('Every master has a replica that can be elected'),
+  violatingRuleIds: ['bare-master', 'failover-disabled'],
   check: (snapshot) => {
     const linkedReplicas = new Set(
-      replicasIn(snapshot).flatMap(({ node, replication }) => (replication.link === 'up' ? node : [])),
+      replicasIn(snapshot).flatMap(({ node, replication }) => (replication.linkStatus === 'up' ? node : [])),
     );
     const mastersWithoutCandidate = shardsIn(snapshot).flatMap(({ master, replicas }) =>
       master &&
-      (claimedSlotsOf(master).length > 0 || isMasterReportedByPeer(master, snapshot)) &&
+      (claimedSlotsOf(master).length > 0 || isMasterAccordingToPeers(master, snapshot)) &&
       !replicas.some(
         (node) =>
           (linkedReplicas.has(node) && !hasFailoverDisabled(node)) ||
@@ -158,6 +158,9 @@ export const CLUSTER_FAILOVER_CONDITIONS: readonly FailoverConditionDefinition[]
   busCondition,
   membershipCondition,
   clusterCandidateCondition,
-  { ...newMasterLoginCondition, rules: [...newMasterLoginCondition.rules, 'blocked-commands'] },
+  {
+    ...newMasterLoginCondition,
+    violatingRuleIds: [...newMasterLoginCondition.violatingRuleIds, 'blocked-commands'],
+  },
   newMasterWritesCondition,
 ];

@@ -13,9 +13,9 @@ import { replicasThatWouldRejectWrites } from './failover-readiness';
 
 export type UnconfirmedOutcome = Pick<FailoverCondition, 'outcome' | 'reason'> | undefined;
 
-export interface FailoverConditionDefinition extends Pick<FailoverCondition, 'id' | 'what'> {
+export interface FailoverConditionDefinition extends Pick<FailoverCondition, 'id' | 'description'> {
   /** Each warning or error of these rules violates the condition. */
-  readonly rules: readonly RuleId[];
+  readonly violatingRuleIds: readonly RuleId[];
   readonly isRelevant?: (finding: Finding, snapshot: TopologySnapshot) => boolean;
   /**
    * Whether a failover may work although the condition is violated, by these findings or without any. Never, if
@@ -55,7 +55,7 @@ export const notCheckedIfCommandUnavailable = (
 /** Whether a node is known to be stopped or paused, so that it takes no part in a failover. */
 export const isStoppedOrPaused = ({ container }: NodeSnapshot): boolean =>
   container !== undefined &&
-  !container.machineIsAway &&
+  !container.isMachineUnreachable &&
   container.state !== 'running' &&
   container.state !== 'restarting';
 
@@ -88,7 +88,9 @@ export const MASTER_NOT_RUNNING_OUTCOME: UnconfirmedOutcome = {
 /** Returns “not checked” if the state of any node is unknown. */
 export const checkAllResponded = (nodes: readonly NodeSnapshot[]): UnconfirmedOutcome =>
   notCheckedOutcomeIfAny(
-    withoutStoppedOrPaused(nodes).filter((node) => !observedRole(node) && node.answer.kind !== 'notAsked'),
+    withoutStoppedOrPaused(nodes).filter(
+      (node) => !observedRole(node) && node.pollResult.kind !== 'notAsked',
+    ),
     (names) => text('no answer from {0}', names),
   ) ??
   notCheckedOutcomeIfAny(
@@ -111,8 +113,8 @@ const checkConfigAvailable = (snapshot: TopologySnapshot): UnconfirmedOutcome =>
 
 export const newMasterLoginCondition: FailoverConditionDefinition = {
   id: 'logins',
-  what: text('The other nodes can log in to a new master'),
-  rules: ['failover-login', 'link-without-password', 'link-wrong-password'],
+  description: text('The other nodes can log in to a new master'),
+  violatingRuleIds: ['failover-login', 'link-without-password', 'link-wrong-password'],
   check: (snapshot) =>
     checkConfigAvailable(snapshot) ??
     notCheckedIfCommandUnavailable(
@@ -124,8 +126,8 @@ export const newMasterLoginCondition: FailoverConditionDefinition = {
 
 export const newMasterWritesCondition: FailoverConditionDefinition = {
   id: 'writes',
-  what: text('A new master has enough replicas to accept writes'),
-  rules: ['failover-writes'],
+  description: text('A new master has enough replicas to accept writes'),
+  violatingRuleIds: ['failover-writes'],
   check: (snapshot) =>
     violatedOutcomeIfAny(replicasThatWouldRejectWrites(snapshot, withoutStoppedOrPaused), (names) =>
       text('“{0}” is set on {1}', 'min-replicas-to-write', names),

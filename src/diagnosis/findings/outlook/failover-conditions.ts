@@ -1,7 +1,7 @@
-import { changedSecretOf } from '../../../core/model/answers/refusals';
-import { awaitsFirstAnswers } from '../../../core/model/health/node-health';
+import { awaitsFirstPollResults } from '../../../core/model/health/node-health';
 import { observedPartitionOf } from '../../../core/model/health/sides';
-import { awaitsManualWiring } from '../../../core/model/manual-mode';
+import { awaitsManualSetup } from '../../../core/model/manual-mode';
+import { changedKubernetesSecretOf } from '../../../core/model/poll-results/refusals';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
 import { SLOT_COUNT } from '../../../core/model/slot-ranges';
@@ -41,8 +41,8 @@ export function evaluateFailoverConditions(
   if (
     snapshot.state !== 'complete' ||
     !hasEvidence ||
-    awaitsFirstAnswers(snapshot) ||
-    awaitsManualWiring(snapshot)
+    awaitsFirstPollResults(snapshot) ||
+    awaitsManualSetup(snapshot)
   )
     return [];
   // Among nodes that have not met, most conditions would hold only because there is nobody to violate them.
@@ -58,16 +58,33 @@ export function evaluateFailoverConditions(
 }
 
 function evaluateCondition(
-  { id, what, rules, isRelevant, canFailOverAnyway, check }: FailoverConditionDefinition,
+  {
+    id,
+    description: what,
+    violatingRuleIds: rules,
+    isRelevant,
+    canFailOverAnyway,
+    check,
+  }: FailoverConditionDefinition,
   snapshot: TopologySnapshot,
   findings: readonly Finding[],
   pendingIds: readonly string[],
 ): FailoverCondition {
-  if (snapshot.nodes.some(changedSecretOf))
-    return { id, what, ...notCheckedOutcome(text('the pods have different passwords')), findings: [] };
+  if (snapshot.nodes.some(changedKubernetesSecretOf))
+    return {
+      id,
+      description: what,
+      ...notCheckedOutcome(text('the pods have different passwords')),
+      findingIds: [],
+    };
   // Whether a failover would work then depends on which node fails, and most rules are not evaluated.
   if (observedPartitionOf(snapshot))
-    return { id, what, ...notCheckedOutcome(text('the network is partitioned')), findings: [] };
+    return {
+      id,
+      description: what,
+      ...notCheckedOutcome(text('the network is partitioned')),
+      findingIds: [],
+    };
   const violations = findings.filter(
     (finding) =>
       finding.severity !== 'info' &&
@@ -86,10 +103,10 @@ function evaluateCondition(
     : (check(snapshot) ?? pendingOutcome);
   return {
     id,
-    what,
+    description: what,
     outcome: 'confirmed',
     ...unconfirmedOutcome,
-    findings: violations.map((f) => f.id),
+    findingIds: violations.map((f) => f.id),
     ...(unconfirmedOutcome?.outcome === 'violated' &&
       canFailOverAnyway?.(violations, snapshot) && { isSurvivable: true }),
   };

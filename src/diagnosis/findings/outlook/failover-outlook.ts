@@ -17,10 +17,10 @@ export function decisiveFailoverCondition(
 }
 
 /** Yes, no or unknown, with the first reason. @param reason replaces that of the condition */
-export function describeFailoverOutlook(conditions: readonly FailoverCondition[], reason?: Text): Text {
+export function describeFailoverReadiness(conditions: readonly FailoverCondition[], reason?: Text): Text {
   const decisive = decisiveFailoverCondition(conditions);
   if (!decisive) return text('Would an automatic failover work? Yes');
-  const why = reason ?? decisive.reason ?? decisive.what;
+  const why = reason ?? decisive.reason ?? decisive.description;
   return decisive.outcome === 'violated' && !decisive.isSurvivable
     ? text('Would an automatic failover work? No: {0}', why)
     : text('Would an automatic failover work? Unknown: {0}', why);

@@ -30,7 +30,7 @@ export const loginFailsAfterFailoverRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'After a failover, a node could not log in to the new master',
   severities: ['warning', 'info'],
-  repairs: ['setMasterPassword'],
+  repairKinds: ['setMasterPassword'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const nodesWithBrokenLink = new Set(brokenReplicationLinksIn(snapshot).map(({ node }) => node));
@@ -42,7 +42,8 @@ export const loginFailsAfterFailoverRule = defineRule({
     if (failingLogins.length === 0) return [];
     const nodes = [...new Set(failingLogins.map(({ replica }) => replica))];
     const lacksPassword = nodes.every(
-      ({ evidence }) => !evidence?.config?.masterLogin && evidence?.config?.access.unnamed !== 'open',
+      ({ evidence }) =>
+        !evidence?.config?.masterLogin && evidence?.config?.authRules.defaultUserAccess !== 'open',
     );
     return {
       // Nothing fails over by itself in plain replication.
@@ -113,9 +114,13 @@ export const noReplicaRule = defineRule({
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const [onlyNode, ...others] = dataNodes(snapshot);
-    if (onlyNode?.answer.kind !== 'data' || others.length > 0 || monitoringSentinelsIn(snapshot).length === 0)
+    if (
+      onlyNode?.pollResult.kind !== 'data' ||
+      others.length > 0 ||
+      monitoringSentinelsIn(snapshot).length === 0
+    )
       return [];
-    const { replication } = onlyNode.answer;
+    const { replication } = onlyNode.pollResult;
     if (replication.role !== 'master' || replication.replicas.length > 0) return [];
     return {
       ...(hasUserChosenNodeCounts(snapshot) && { severity: 'info' }),
@@ -138,7 +143,7 @@ export const failoverDisabledRule = defineRule({
   optionalInputs: ['config', 'container'],
   summary: 'All replicas of a cluster master are configured never to take over',
   severities: ['warning'],
-  repairs: ['setConfig'],
+  repairKinds: ['setConfig'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const disabledReplicas = shardsIn(snapshot).flatMap(({ master, replicas }) =>
@@ -178,7 +183,7 @@ export const shortNodeTimeoutRule = defineRule({
   requiredInputs: ['config'],
   summary: 'The node timeout is so short that healthy nodes are marked as failed',
   severities: ['warning'],
-  repairs: ['setConfig'],
+  repairKinds: ['setConfig'],
   reportAfterMs: 5000,
   find: matchNodesWhere(hasShortTimeout, (nodes) => ({
     what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, joinFirstThreeNames(nodes)),
@@ -193,13 +198,13 @@ export const shortNodeTimeoutRule = defineRule({
       nodes: nodeIdsOf(nodes),
       settings: { 'cluster-node-timeout': String(DEFAULT_NODE_TIMEOUT_MS) },
     },
-    explains: [{ rules: ['settings-differ'], on: nodeIdsOf(nodes) }],
+    symptoms: [{ rules: ['settings-differ'], onlyOnNodeIds: nodeIdsOf(nodes) }],
   })),
 });
 
 /** Providers name themselves or refuse CONFIG. Dragonfly has no cluster bus, and lists its client port as that. */
 const seemsManagedService = (node: NodeSnapshot): boolean =>
-  ('server' in node.answer && node.answer.server.provider !== undefined) ||
+  ('server' in node.pollResult && node.pollResult.server.managedService !== undefined) ||
   (node.evidence !== undefined && node.evidence.config === undefined) ||
   myselfEntryOf(node)?.busPort === myselfEntryOf(node)?.port;
 
@@ -219,7 +224,7 @@ export const tooFewMastersRule = defineRule({
     if (voterCount >= 3 || !peers.some(({ masterId }) => masterId !== undefined)) return [];
     const isManaged = !sourceHasAbility(snapshot, 'members') && seemsManagedService(member.node);
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       ...((hasUserChosenNodeCounts(snapshot) || isManaged) && { severity: 'info' }),
       what: text('No replica can be elected: fewer than 3 masters serve slots'),
       why: MASTER_MAJORITY_EXPLANATION,

@@ -1,6 +1,6 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
-import { hasDownFlag } from '../../../core/model/answers/peer-reports';
 import { areSentinelsWaitingToRetry } from '../../../core/model/health/failover-progress';
+import { hasDownFlag } from '../../../core/model/poll-results/peer-reports';
 import type { Finding } from '../../../core/model/rules/rule';
 import { isMajority } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../../../core/model/snapshot';
@@ -44,12 +44,12 @@ const checkAnySentinelQueried = (snapshot: TopologySnapshot): UnconfirmedOutcome
     ? undefined
     : (checkAllResponded(sentinelNodes(snapshot)) ?? notCheckedOutcome(text('no sentinel was queried')));
 
-const hasQuorum = ({ view }: MonitoringSentinel): boolean => view.quorumVerdict.startsWith('OK');
+const hasQuorum = ({ view }: MonitoringSentinel): boolean => view.ckquorumReply.startsWith('OK');
 
-const lacksQuorum = ({ view }: MonitoringSentinel): boolean => view.quorumVerdict.startsWith('NOQUORUM');
+const lacksQuorum = ({ view }: MonitoringSentinel): boolean => view.ckquorumReply.startsWith('NOQUORUM');
 
 const canLeadFailover = (sentinel: MonitoringSentinel): boolean =>
-  !sentinel.answer.tilt && hasQuorum(sentinel);
+  !sentinel.pollResult.isInTilt && hasQuorum(sentinel);
 
 const canLeadAndReachesMaster = (sentinel: MonitoringSentinel, violations: readonly Finding[]): boolean =>
   canLeadFailover(sentinel) &&
@@ -99,13 +99,13 @@ function checkSingleMaster(snapshot: TopologySnapshot): UnconfirmedOutcome {
   );
 }
 
-const monitorsReplica = ({ view, monitored }: MonitoringSentinel): boolean =>
+const monitorsReplica = ({ view, monitoredNode: monitored }: MonitoringSentinel): boolean =>
   monitored !== undefined && observedRole(monitored) === 'replica' && !view.failoverState;
 
 const monitoringCondition: FailoverConditionDefinition = {
   id: 'monitoring',
-  what: text('The sentinels reach the master, and agree on which node is master'),
-  rules: [
+  description: text('The sentinels reach the master, and agree on which node is master'),
+  violatingRuleIds: [
     'masters-differ',
     'monitors-replica',
     'names-differ',
@@ -139,8 +139,8 @@ const monitoringCondition: FailoverConditionDefinition = {
 
 const quorumCondition: FailoverConditionDefinition = {
   id: 'quorum',
-  what: text('Enough sentinels reach each other for a quorum and a majority'),
-  rules: [
+  description: text('Enough sentinels reach each other for a quorum and a majority'),
+  violatingRuleIds: [
     'no-quorum',
     'renamed-sentinel',
     'quorum-too-large',
@@ -155,11 +155,12 @@ const quorumCondition: FailoverConditionDefinition = {
     monitoringSentinelsIn(snapshot).some(lacksQuorum) &&
     monitoringSentinelsIn(snapshot).some(canLeadFailover),
   check: (snapshot) => {
-    const sentinelsInTilt = sentinelsWhere(snapshot, ({ answer }) => answer.tilt);
+    const sentinelsInTilt = sentinelsWhere(snapshot, ({ pollResult }) => pollResult.isInTilt);
     const sentinelsWithoutQuorum = sentinelsWhere(snapshot, lacksQuorum);
     const withoutConfirmedQuorum = sentinelsWhere(snapshot, (sentinel) => !hasQuorum(sentinel));
     const canAnyFailOver = monitoringSentinelsIn(snapshot).some(
-      ({ answer, view }) => !answer.tilt && listedSentinelCount(view) - sentinelsInTilt.length >= view.quorum,
+      ({ pollResult, view }) =>
+        !pollResult.isInTilt && listedSentinelCount(view) - sentinelsInTilt.length >= view.quorum,
     );
     return (
       violatedOutcomeIfAny(stoppedSentinelsIfTooFewRemain(snapshot), (names) =>
@@ -212,17 +213,17 @@ const concernsAnyOf = ({ nodes }: Finding, candidates: readonly NodeSnapshot[]):
 
 const votesCondition: FailoverConditionDefinition = {
   id: 'votes',
-  what: text('The sentinels are allowed to ask each other for votes'),
-  rules: ['blocked-commands'],
+  description: text('The sentinels are allowed to ask each other for votes'),
+  violatingRuleIds: ['blocked-commands'],
   isRelevant: (finding, snapshot) =>
-    finding.about === 'denied' && concernsAnyOf(finding, sentinelNodes(snapshot)),
+    finding.subjectKey === 'denied' && concernsAnyOf(finding, sentinelNodes(snapshot)),
   check: (snapshot) => checkPermissionsKnown(sentinelNodes(snapshot), snapshot),
 };
 
 const noForeignSentinelsCondition: FailoverConditionDefinition = {
   id: 'peers',
-  what: text('The sentinels count only sentinels of their own group'),
-  rules: ['mixed-groups'],
+  description: text('The sentinels count only sentinels of their own group'),
+  violatingRuleIds: ['mixed-groups'],
   canFailOverAnyway: () => true,
   check: (snapshot) => {
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
@@ -232,7 +233,7 @@ const noForeignSentinelsCondition: FailoverConditionDefinition = {
         ({ ip, port, runId, flags }) =>
           !hasDownFlag(flags) &&
           !monitoringSentinels.some(
-            ({ node, answer }) => answer.myId === runId || findNodeAt(snapshot, ip, port) === node,
+            ({ node, pollResult }) => pollResult.myId === runId || findNodeAt(snapshot, ip, port) === node,
           ) &&
           !isStoppedOrPausedAt(snapshot, sentinelNodes(snapshot), ip, port),
       );
@@ -249,21 +250,22 @@ const noForeignSentinelsCondition: FailoverConditionDefinition = {
 /** Undefined if the replica itself was not asked. */
 function isPromotable(
   { ip, port, runId, flags }: SentinelReplica,
-  { view, monitored }: MonitoringSentinel,
+  { view, monitoredNode: monitored }: MonitoringSentinel,
   snapshot: TopologySnapshot,
 ): boolean | undefined {
   if (hasDownFlag(flags)) return false;
   const node =
-    snapshot.nodes.find(({ answer }) => answer.kind === 'data' && answer.server.runId === runId) ??
-    findNodeAt(snapshot, ip, port);
+    snapshot.nodes.find(
+      ({ pollResult }) => pollResult.kind === 'data' && pollResult.server.runId === runId,
+    ) ?? findNodeAt(snapshot, ip, port);
   if (!node) return isStoppedOrPausedAt(snapshot, dataNodes(snapshot), ip, port) ? false : undefined;
-  if (node.answer.kind === 'notAsked') return undefined;
-  const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  if (node.pollResult.kind === 'notAsked') return undefined;
+  const replication = node.pollResult.kind === 'data' ? node.pollResult.replication : undefined;
   if (replication?.role !== 'replica') return false;
   const hasLostMaster = !monitored || isStoppedOrPaused(monitored) || hasDownFlag(view.flags);
   return (
     replication.priority !== 0 &&
-    (replication.link === 'up' || (hasLostMaster && replication.linkDownSeconds !== -1))
+    (replication.linkStatus === 'up' || (hasLostMaster && replication.linkDownSeconds !== -1))
   );
 }
 
@@ -275,8 +277,8 @@ const promotabilityOfReplicas = (
 
 const sentinelCandidateCondition: FailoverConditionDefinition = {
   id: 'candidate',
-  what: text('The sentinels know a replica that they can promote'),
-  rules: ['no-candidate', 'no-replica'],
+  description: text('The sentinels know a replica that they can promote'),
+  violatingRuleIds: ['no-candidate', 'no-replica'],
   // A sentinel that does know a replica may win the election.
   canFailOverAnyway: (violations, snapshot) =>
     violations.length === 0 &&
@@ -312,13 +314,15 @@ const sentinelCandidateCondition: FailoverConditionDefinition = {
 
 const sentinelCommandsCondition: FailoverConditionDefinition = {
   id: 'commands',
-  what: text('The nodes accept the commands that change their roles'),
-  rules: ['blocked-commands'],
+  description: text('The nodes accept the commands that change their roles'),
+  violatingRuleIds: ['blocked-commands'],
   isRelevant: (finding, snapshot) =>
-    finding.about !== 'denied' || concernsAnyOf(finding, dataNodes(snapshot)),
+    finding.subjectKey !== 'denied' || concernsAnyOf(finding, dataNodes(snapshot)),
   check: (snapshot) => {
     const nodesWithData = withoutStoppedOrPaused(dataNodes(snapshot));
-    const hasAllFiles = monitoringSentinelsIn(snapshot).every(({ node }) => node.evidence?.file);
+    const hasAllFiles = monitoringSentinelsIn(snapshot).every(
+      ({ node }) => node.evidence?.sentinelConfigFile,
+    );
     const nodesWithRenamedCommands = hasAllFiles
       ? []
       : nodesWithData.filter(({ evidence }) => evidence?.missingCommands?.length);
@@ -347,19 +351,19 @@ const sentinelCommandsCondition: FailoverConditionDefinition = {
  * IP address, or if a lookup was seen to end at once.
  */
 function mayLookupBlock({ evidence }: NodeSnapshot, reportedHost: string): boolean {
-  const { lookup, mayHideHostnames = false } = evidence ?? {};
+  const { dnsLookup: lookup, mayHideHostnames = false } = evidence ?? {};
   if (!lookup) return mayHideHostnames || !isIpAddress(reportedHost);
-  return !isIpAddress(lookup.name) && lookup.blocks !== false;
+  return !isIpAddress(lookup.name) && lookup.wouldBlock !== false;
 }
 
 const hostnamesCondition: FailoverConditionDefinition = {
   id: 'names',
-  what: text('Looking up host names blocks neither sentinels nor replicas'),
-  rules: ['unresolved-name', 'slow-lookups'],
+  description: text('Looking up host names blocks neither sentinels nor replicas'),
+  violatingRuleIds: ['unresolved-name', 'slow-lookups'],
   check: (snapshot) =>
     notCheckedOutcomeIfAny(
       sentinelsWhere(snapshot, ({ node }) =>
-        Boolean(node.evidence?.lookup?.isGuess && node.evidence.lookup.blocks),
+        Boolean(node.evidence?.dnsLookup?.isGuess && node.evidence.dnsLookup.wouldBlock),
       ),
       (names) =>
         text(

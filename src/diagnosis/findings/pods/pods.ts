@@ -1,9 +1,9 @@
-import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { describeWhyNotPolled, nodeHealth } from '../../../core/model/health/node-health';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import { maskSecrets } from '../../../core/model/mask';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { shortPodStatus } from '../../../core/model/observed/pod-facts';
+import { changedKubernetesSecretOf } from '../../../core/model/poll-results/refusals';
 import { inferredEvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfUnresponsiveNodes } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
@@ -38,12 +38,12 @@ export const podNotRunningRule = defineRule({
               maskSecrets(initLogMessage),
             )
           : text('{0} is not running: {1}', joinPodNames(nodes), pod.status),
-        brief: text('{0}', shortPodStatus(pod)),
+        messageWithoutNodes: text('{0}', shortPodStatus(pod)),
         why: text('It serves no clients, and takes no part in replication or a failover.'),
         nodes: nodeIdsOf(nodes),
         evidence: evidenceOfFirstFew(nodes, (node) => quotedEvidenceLine(node, node.pod.status)),
         remedy: adviseRunningCommand(pod.waitsFor ? kubectlLogsLine(pod) : kubectlDescribeLine(pod)),
-        explains: symptomsOfUnresponsiveNodes(nodes, snapshot),
+        symptoms: symptomsOfUnresponsiveNodes(nodes, snapshot),
       };
     }),
 });
@@ -56,7 +56,7 @@ export const podNotReadyRule = defineRule({
   reportAfterMs: 30_000,
   find: ({ nodes }) =>
     groupBy(podNodesOf(nodes), ({ pod }) => pod.uid)
-      .filter((podNodes) => podNodes.every((node) => 'server' in node.answer && !isInRestartLoop(node)))
+      .filter((podNodes) => podNodes.every((node) => 'server' in node.pollResult && !isInRestartLoop(node)))
       .flatMap(([node]): RuleMatchDraft | [] => {
         const { pod } = node;
         if (pod.notReady === undefined || pod.isTerminating) return [];
@@ -82,9 +82,9 @@ const CHANGED_PASSWORD_SYMPTOMS: SymptomList = [
 ];
 
 function adviseOnPodAccess(node: PodNode): Text {
-  const { answer, pod } = node;
-  const reason = answer.kind === 'notAsked' ? answer.reason : undefined;
-  const changedSecret = changedSecretOf(node);
+  const { pollResult, pod } = node;
+  const reason = pollResult.kind === 'notAsked' ? pollResult.reason : undefined;
+  const changedSecret = changedKubernetesSecretOf(node);
   if (changedSecret !== undefined)
     return text(
       'Put the old password back into the Secret {0}, or restart these pods, the replicas first. Until then, a pod that restarts gets another password than the others.',
@@ -97,7 +97,7 @@ function adviseOnPodAccess(node: PodNode): Text {
     );
   if (reason === 'untrusted')
     return text('Check that you may read the Secret with the pod’s certificates, and that it has their CA.');
-  const isAboutTls = answer.kind === 'notAsked' && answer.cause?.includes('TLS');
+  const isAboutTls = pollResult.kind === 'notAsked' && pollResult.cause?.includes('TLS');
   if (reason === 'noConsent' && (pod.hasSecret || isAboutTls))
     return text('To log in with the pod’s Secret, use {0}.', userActionTitle('readSecrets'));
   return pod.hasSecret
@@ -112,7 +112,7 @@ function adviseOnPodAccess(node: PodNode): Text {
 }
 
 function describeUnqueriedPods(podNodes: readonly [PodNode, ...PodNode[]]): Text {
-  const changedSecret = changedSecretOf(podNodes[0]);
+  const changedSecret = changedKubernetesSecretOf(podNodes[0]);
   return changedSecret === undefined
     ? text(
         '{0} could not be queried: {1}',
@@ -134,8 +134,8 @@ export const podNotCheckedRule = defineRule({
   reportAfterMs: 3000,
   find: ({ nodes }) =>
     groupBy(
-      podNodesOf(nodes).filter(({ answer }) => answer.kind === 'notAsked'),
-      (node) => `${describeWhyNotPolled(node)?.key} ${changedSecretOf(node)}`,
+      podNodesOf(nodes).filter(({ pollResult }) => pollResult.kind === 'notAsked'),
+      (node) => `${describeWhyNotPolled(node)?.key} ${changedKubernetesSecretOf(node)}`,
     ).map((podNodes) => ({
       what: describeUnqueriedPods(podNodes),
       why: text('Its pod is running, but whether its server works is not known.'),
@@ -143,10 +143,12 @@ export const podNotCheckedRule = defineRule({
       evidence: podNodes
         .slice(0, 3)
         .flatMap((node) =>
-          'cause' in node.answer && node.answer.cause ? quotedEvidenceLine(node, node.answer.cause) : [],
+          'cause' in node.pollResult && node.pollResult.cause
+            ? quotedEvidenceLine(node, node.pollResult.cause)
+            : [],
         ),
       remedy: adviseOnPodAccess(podNodes[0]),
-      ...(changedSecretOf(podNodes[0]) !== undefined && { explains: CHANGED_PASSWORD_SYMPTOMS }),
+      ...(changedKubernetesSecretOf(podNodes[0]) !== undefined && { symptoms: CHANGED_PASSWORD_SYMPTOMS }),
     })),
 });
 
@@ -164,7 +166,7 @@ export const podsUnhealthyRule = defineRule({
     if (level !== 'warning' && level !== 'error') return [];
     const unhealthyNodes = podNodes.filter((node) => nodeHealth(node, snapshot).level !== 'ok');
     return {
-      about: 'pods',
+      subjectKey: 'pods',
       what: sentence,
       why: text(
         'No check has found the cause. If a pod has just been replaced, this may pass within a minute.',

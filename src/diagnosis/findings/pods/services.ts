@@ -39,7 +39,7 @@ function moveLabelRemedy(
       'Move the label {0} to the master. An operator or script should do that after each failover, so look at its log too.',
       label,
     ),
-    commands: [
+    shellCommands: [
       ...replicas.map(({ pod }) => kubectlLabelLine(pod, label, value)),
       kubectlLabelLine(master.pod, label, selector[label]),
     ],
@@ -63,14 +63,14 @@ function changeSelectorRemedy({ name, differing }: PodService, master: PodNode):
       'Let the Service select {0} by its name. It then follows no failover, and a chart may give the pods their old roles when they restart, so check again after that.',
       master.name,
     ),
-    commands: [kubectlPatchServiceLine(master.pod, name, { spec: { selector } })],
+    shellCommands: [kubectlPatchServiceLine(master.pod, name, { spec: { selector } })],
   };
 }
 
 function matchWrongPods(service: PodService, master: PodNode, replicas: readonly PodNode[]): RuleMatchDraft {
   const { name, isEmpty } = service;
   return {
-    about: name,
+    subjectKey: name,
     what: isEmpty
       ? text('The Service {0} selects no pod, although {1} is master', name, master.name)
       : text(
@@ -82,7 +82,7 @@ function matchWrongPods(service: PodService, master: PodNode, replicas: readonly
     why: text('Clients that use this Service cannot write.'),
     nodes: nodeIdsOf(isEmpty ? [master] : replicas),
     evidence: [
-      { node: name, words: `selector ${formatSelector(service)}` },
+      { node: name, content: `selector ${formatSelector(service)}` },
       ...replicas.map((node) => quotedEvidenceLine(node, 'role:slave')),
       quotedEvidenceLine(master, 'role:master'),
     ],
@@ -93,7 +93,7 @@ function matchWrongPods(service: PodService, master: PodNode, replicas: readonly
 function matchWrongPort({ name, targets }: PodService, master: PodNode): RuleMatchDraft {
   const patch = [{ op: 'replace', path: '/spec/ports/0/targetPort', value: master.port }];
   return {
-    about: name,
+    subjectKey: name,
     what: text(
       'The Service {0} leads to port {1}, but {2} listens on {3}',
       name,
@@ -104,11 +104,11 @@ function matchWrongPort({ name, targets }: PodService, master: PodNode): RuleMat
     why: text('Clients that use this Service cannot write.'),
     nodes: [master.id],
     evidence: [
-      { node: name, words: `targetPort ${targets.join(', ')}` },
+      { node: name, content: `targetPort ${targets.join(', ')}` },
       inferredEvidenceLine(master, `answers on port ${master.port}`),
     ],
     remedy: text('Correct its targetPort, and make the same change in the manifest or the chart’s values.'),
-    commands: [kubectlPatchServiceLine(master.pod, name, patch)],
+    shellCommands: [kubectlPatchServiceLine(master.pod, name, patch)],
   };
 }
 

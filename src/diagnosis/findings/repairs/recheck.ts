@@ -10,13 +10,13 @@ import { ALL_RULES } from '../evaluate-rules';
 /** The result of a second examination after a repair. */
 export interface RepairRecheckResult {
   /** Whether every node that belonged to the topology was examined, and no problem is left or new. */
-  readonly resolved: boolean;
+  readonly isResolved: boolean;
   /** Warnings and errors that are left or new. */
-  readonly remaining: readonly Finding[];
+  readonly remainingProblems: readonly Finding[];
   /** The findings that are only advice, or about the owner's deliberate choices. */
-  readonly advice: readonly Finding[];
+  readonly advisoryFindings: readonly Finding[];
   /** Problems that no finding covers, such as nodes that could not be examined or have left the topology. */
-  readonly unchecked: readonly Text[];
+  readonly problemsWithoutFinding: readonly Text[];
   readonly examinedTopology: TopologySnapshot;
 }
 
@@ -54,14 +54,14 @@ export function recheckAfterRepair(
   });
   const { level, sentence } = topologyHealth(examinedTopology);
   const isHealthy =
-    level === 'ok' || (level === 'pending' && examinedTopology.manual?.progress !== undefined);
+    level === 'ok' || (level === 'pending' && examinedTopology.manualMode?.progress !== undefined);
   if (remaining.length + unchecked.length === 0 && !isHealthy) unchecked.push(sentence);
   const advice = findings.filter((finding) => !remaining.includes(finding));
   return {
-    resolved: remaining.length + unchecked.length === 0,
-    remaining,
-    advice,
-    unchecked,
+    isResolved: remaining.length + unchecked.length === 0,
+    remainingProblems: remaining,
+    advisoryFindings: advice,
+    problemsWithoutFinding: unchecked,
     examinedTopology,
   };
 }
@@ -77,7 +77,7 @@ const REPAIR_EFFECT_TIMEOUT_MS = 40_000;
  * @param unrelatedFindings the previous findings that the repair was not meant to solve
  */
 export function repairEffectTimeoutMs(
-  { remaining, examinedTopology }: RepairRecheckResult,
+  { remainingProblems: remaining, examinedTopology }: RepairRecheckResult,
   unrelatedFindings: readonly Finding[],
 ): number {
   if (remaining.length === 0)
@@ -87,7 +87,7 @@ export function repairEffectTimeoutMs(
   // Time does not change how the DNS server answers. The result then names a problem anyway, and can name TILT mode too.
   const isOutcomeFinal =
     remaining.some(({ rule }) => rule === 'slow-lookups') && allSentinelsSeeMaster(examinedTopology);
-  const lastingIds = new Set(remaining.filter(({ isLasting }) => isLasting).map(({ id }) => id));
+  const lastingIds = new Set(remaining.filter(({ isPermanent: isLasting }) => isLasting).map(({ id }) => id));
   const effectTimeoutOf = ({ id, rule, causedBy }: Finding): number => {
     if (lastingIds.has(causedBy ?? id)) return 0;
     if (rule === 'slow-lookups' || (rule === 'tilt' && isOutcomeFinal)) return 0;
@@ -103,13 +103,13 @@ export function repairEffectTimeoutMs(
  * failover when it leaves TILT mode, although it keeps its old flags until then.
  */
 function allSentinelsSeeMaster(snapshot: TopologySnapshot): boolean {
-  const master = onlyMaster(snapshot)?.answer;
+  const master = onlyMaster(snapshot)?.pollResult;
   const isConnected = ({ masterRunId, flags, failoverState }: SentinelView): boolean =>
     master?.kind === 'data' &&
     masterRunId === master.server.runId &&
     !flags.includes('disconnected') &&
     !failoverState;
   return sentinelNodes(snapshot).every(
-    ({ answer }) => answer.kind === 'sentinel' && answer.views.every(isConnected),
+    ({ pollResult }) => pollResult.kind === 'sentinel' && pollResult.masterViews.every(isConnected),
   );
 }

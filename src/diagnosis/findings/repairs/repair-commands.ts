@@ -9,7 +9,11 @@ import { mastersOf, nodeAddressOf, observedRole } from '../../../core/model/topo
 import { type UserAction, userActionTitle } from '../../../core/model/user-actions';
 import { CONFIG_REWRITE_COMMAND } from '../../../topologies/nodes/commands';
 import { describePodUndoRisk, passwordFromPodLine, redisCliInPodLine } from '../../kubernetes/kubectl-lines';
-import { LOGIN_PROMPT_LINE, passwordPromptLine, redisCliNameOf } from '../../repair-plans/manual-steps';
+import {
+  PASSWORD_PROMPT_SHELL_LINE,
+  passwordPromptLine,
+  redisCliNameOf,
+} from '../../repair-plans/manual-steps';
 import { planRepair } from '../../repair-plans/plan-repair';
 import type { RepairPlan } from '../../repair-plans/repair-plan';
 import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair-plans/repair-step';
@@ -29,11 +33,15 @@ export function withRepairAsCommands(
   topology: TopologySnapshot,
   cliOptionsOf: RedisCliOptionsLookup,
 ): Finding {
-  const { withheld: _, remedy, ...rest } = finding;
-  const { advice, commands = finding.commands }: AdviceWithCommands =
+  const { repairOnRequest: _, remedy, ...rest } = finding;
+  const { advice, commands = finding.shellCommands }: AdviceWithCommands =
     remedy.kind === 'advice' ? { advice: remedy.text } : adviceFor(remedy.repair, topology, cliOptionsOf);
   const adviceText = replaceLabActions(advice);
-  const advisedFinding = { ...rest, remedy: adviceRemedy(adviceText), ...(commands && { commands }) };
+  const advisedFinding = {
+    ...rest,
+    remedy: adviceRemedy(adviceText),
+    ...(commands && { shellCommands: commands }),
+  };
   const warning = !finding.causedBy && describePodUndoRisk(commands ?? [], topology);
   if (!warning) return advisedFinding;
   // The advice of a refusal ends by introducing its commands, so the warning goes before it.
@@ -67,19 +75,22 @@ function adviceFor(
 ): AdviceWithCommands {
   const description = adviseRestartingMaster(repair, topology) ?? describeRepair(repair, topology.nodes);
   // Sentinels would undo a change of roles that goes behind their backs.
-  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(repair.kind))
+  if (topology.mayHaveSentinels && ['takeOver', 'repoint'].includes(repair.kind))
     return { advice: description };
   const planResult = planRepair(repair, topology, strayKeyCountsOf(topology));
   const plan =
     planResult.kind === 'choose'
-      ? planResult.strategies.find(({ name }) => name === planResult.preferred)?.plan
+      ? planResult.strategies.find(({ name }) => name === planResult.defaultStrategy)?.plan
       : planResult;
   if (plan?.kind === 'cannot') return { advice: plan.why };
   const linesPerStep = plan?.steps.map((step) => shellLinesOf(step, topology, cliOptionsOf)) ?? [undefined];
   // The new owner of a slot depends on which master has its keys.
   const isSlotOwnerGuessed =
     'slots' in repair &&
-    topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
+    topology.nodes.some(
+      ({ intendedRole: intended, evidence }) =>
+        intended === 'master' && !evidence?.keysInUnassignedOrOpenSlots,
+    );
   // Half of a repair can do harm.
   if (
     !plan ||
@@ -88,7 +99,7 @@ function adviceFor(
     !linesPerStep.every((lines) => lines !== undefined)
   )
     return { advice: joinTexts([description, ...slotAdvice(repair, topology)], ' ') };
-  const lossesText = joinTexts(plan.costs.map(replaceBackupNotice), '; ');
+  const lossesText = joinTexts(plan.sideEffects.map(replaceBackupNotice), '; ');
   return {
     advice: joinTexts([description, ...(lossesText ? [lossesText] : [])], ' '),
     commands: [...passwordPromptsFor(linesPerStep.flat(), topology), ...linesPerStep.flat()],
@@ -134,7 +145,7 @@ function slotAdvice(repair: Repair, topology: TopologySnapshot): Text[] {
 /** A master that comes back loses no write, whereas a promotion may. */
 function adviseRestartingMaster({ kind }: Repair, { shape, nodes }: TopologySnapshot): Text | undefined {
   const downMaster = nodes.find(
-    ({ intended, answer }) => intended === 'master' && answer.kind === 'unreachable',
+    ({ intendedRole: intended, pollResult }) => intended === 'master' && pollResult.kind === 'unreachable',
   );
   return kind === 'takeOver' && shape !== 'sentinel' && downMaster && !downMaster.pod
     ? text(
@@ -145,11 +156,13 @@ function adviseRestartingMaster({ kind }: Repair, { shape, nodes }: TopologySnap
 }
 
 const hasPassword = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.some(({ evidence }) => evidence?.access && evidence.access.unnamed !== 'open');
+  nodes.some(({ evidence }) => evidence?.authRules && evidence.authRules.defaultUserAccess !== 'open');
 
 /** The lines that ask for the passwords which commands need. */
 const passwordPromptsFor = (lines: readonly string[], topology: TopologySnapshot): string[] => [
-  ...(topology.nodes.some(({ evidence }) => evidence?.client?.needsPassword) ? [LOGIN_PROMPT_LINE] : []),
+  ...(topology.nodes.some(({ evidence }) => evidence?.cliAccess?.needsPassword)
+    ? [PASSWORD_PROMPT_SHELL_LINE]
+    : []),
   ...(lines.some((line) => line.startsWith(PASSWORD_IS_SET_TEST))
     ? [
         passwordFromPodLine('PASSWORD', mastersOf(topology)) ??
@@ -169,15 +182,15 @@ const replaceBackupNotice = (message: Text): Text =>
     : message;
 
 /** Whether only comparing the keys would show that the right copy survives. */
-const needsKeyComparison = ({ overwrites = [], steps, costs }: RepairPlan): boolean =>
+const needsKeyComparison = ({ overwrites = [], steps, sideEffects }: RepairPlan): boolean =>
   overwrites.some(({ needsConsent }) => needsConsent) ||
-  (steps.some(({ kind }) => kind === 'takeOver') && costs.some(isBackupNotice));
+  (steps.some(({ kind }) => kind === 'takeOver') && sideEffects.some(isBackupNotice));
 
 const strayKeyCountsOf = ({ nodes }: TopologySnapshot): SlotKeyCountsByNode =>
   new Map(
     nodes.map(({ id, evidence }) => [
       id,
-      new Map(evidence?.strayKeys?.map(({ slot, keys }) => [slot, keys])),
+      new Map(evidence?.keysInUnassignedOrOpenSlots?.map(({ slot, keys }) => [slot, keys])),
     ]),
   );
 
@@ -198,15 +211,17 @@ function shellLinesOf(
   const cliWithStdin = cliFor(step.node.id, true);
   if (step.kind === 'takeOver' && shape !== 'sentinel') {
     // A master that we merely cannot reach may still be serving clients.
-    const isAccountedFor = ({ answer }: NodeSnapshot): boolean =>
-      answer.kind === 'data' || (answer.kind === 'unreachable' && answer.reason === 'refused');
+    const isAccountedFor = ({ pollResult }: NodeSnapshot): boolean =>
+      pollResult.kind === 'data' || (pollResult.kind === 'unreachable' && pollResult.reason === 'refused');
     if (!nodes.every(isAccountedFor)) return undefined;
     if (shape === 'cluster') {
-      const promotion = step.shown.find((command) => command.startsWith('CLUSTER FAILOVER'));
+      const promotion = step.displayedCommands.find((command) => command.startsWith('CLUSTER FAILOVER'));
       return promotion === undefined ? undefined : [`${cli} ${promotion}`];
     }
     if (step.node.ip === '') return undefined;
-    const otherDataNodes = nodes.filter(({ id, answer }) => id !== step.node.id && answer.kind === 'data');
+    const otherDataNodes = nodes.filter(
+      ({ id, pollResult }) => id !== step.node.id && pollResult.kind === 'data',
+    );
     const replicaOfCommand = `REPLICAOF ${quoteShellArg(step.node.ip)} ${step.node.port}`;
     return [
       `${cli} REPLICAOF NO ONE`,
@@ -215,9 +230,10 @@ function shellLinesOf(
   }
   if (step.kind !== 'command') return undefined;
   // CONFIG REWRITE would make every temporary setting permanent.
-  const commands = [...step.commands, ...((hasPassword(topology) && step.withPassword) || [])].filter(
-    (command) => command !== CONFIG_REWRITE_COMMAND,
-  );
+  const commands = [
+    ...step.commands,
+    ...((hasPassword(topology) && step.commandsIfPasswordSet) || []),
+  ].filter((command) => command !== CONFIG_REWRITE_COMMAND);
   // A transaction needs one connection.
   const lines = commands.some(([name]) => name === 'MULTI')
     ? [
@@ -225,7 +241,7 @@ function shellLinesOf(
       ]
     : commands.map((args) => commandLine(args.includes(PASSWORD_PLACEHOLDER) ? cliWithStdin : cli, args));
   // A node cannot follow a master until gossip has told it of that one, and the next finding may ask for that.
-  const sleepMs = step.restMs ?? (step.until && commands[0]?.[1] === 'MEET' ? GOSSIP_DELAY_MS : 0);
+  const sleepMs = step.delayAfterMs ?? (step.until && commands[0]?.[1] === 'MEET' ? GOSSIP_DELAY_MS : 0);
   return sleepMs > 0 ? [...lines, `sleep ${Math.ceil(sleepMs / 1000)}`] : lines;
 }
 

@@ -14,7 +14,7 @@ import { listedSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel
 const stopsWithMaster = ({ container, evidence }: NodeSnapshot, master: NodeSnapshot): boolean =>
   container !== undefined &&
   master.container !== undefined &&
-  [container.id, evidence?.container?.networkOwner].includes(master.container.id);
+  [container.id, evidence?.container?.networkContainerId].includes(master.container.id);
 
 /** The masters whose replicas would all stop with their container, although other nodes would not. */
 export const mastersWithoutSurvivingReplica = (snapshot: TopologySnapshot): NodeSnapshot[] =>
@@ -35,7 +35,7 @@ export const sentinelsStopWithMasterRule = defineRule({
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const sentinels = monitoringSentinelsIn(snapshot);
-    const { view, monitored: master } = sentinels[0] ?? {};
+    const { view, monitoredNode: master } = sentinels[0] ?? {};
     if (!view || !master) return [];
     // With everything in one container, only the failure of a process is meant to be survived.
     const hasSurvivingReplica = replicasIn(snapshot).some(
@@ -54,7 +54,7 @@ export const sentinelsStopWithMasterRule = defineRule({
     )
       return [];
     return {
-      about: master.id,
+      subjectKey: master.id,
       what: text(
         'If the container of the master {0} stops, too few sentinels are left for a failover',
         master.name,
@@ -83,22 +83,25 @@ export const slowDnsLookupsRule = defineRule({
   reportAfterMs: 5000,
   find: (snapshot) => {
     const resolvingNodes = [
-      ...monitoringSentinelsIn(snapshot).map(({ node, monitored }) => ({ node, master: monitored })),
+      ...monitoringSentinelsIn(snapshot).map(({ node, monitoredNode: monitored }) => ({
+        node,
+        master: monitored,
+      })),
       ...replicasIn(snapshot).map(({ node }) => ({ node, master: masterOf(node, snapshot) })),
     ];
     const blockedLookups = resolvingNodes.flatMap(({ node, master }) => {
-      const { name = '', blocks, isGuess } = node.evidence?.lookup ?? {};
+      const { name = '', wouldBlock: blocks, isGuess } = node.evidence?.dnsLookup ?? {};
       // A container's name stops resolving when it stops, unlike db.example.com.
       // If the master has stopped already, `unresolved-name` reports that.
       const wouldStopResolving =
-        master?.answer.kind === 'data' && master.container && isNodeHostname(master, name);
+        master?.pollResult.kind === 'data' && master.container && isNodeHostname(master, name);
       return blocks && !isGuess && wouldStopResolving ? { node, name } : [];
     });
     const [first] = blockedLookups;
     if (!first) return [];
     const nodes = blockedLookups.map(({ node }) => node);
     return {
-      about: first.name,
+      subjectKey: first.name,
       what: text(
         'If “{0}” stops, DNS lookups of that host name will block {1}',
         first.name,
@@ -109,7 +112,7 @@ export const slowDnsLookupsRule = defineRule({
       ),
       nodes: nodeIdsOf(nodes),
       evidence: [
-        first.node.intended === 'sentinel'
+        first.node.intendedRole === 'sentinel'
           ? quotedEvidenceLine(first.node, 'sentinel resolve-hostnames yes')
           : quotedEvidenceLine(first.node, `master_host:${first.name}`),
         ...nodes.map((node) => inferredEvidenceLine(node, 'no DNS reply about an unknown name within 2 s')),

@@ -1,13 +1,13 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
-import { deniesUsAccess } from '../../../core/model/answers/refusals';
-import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
 import {
-  awaitsFirstAnswers,
+  awaitsFirstPollResults,
   isBeingDemotedBySentinels,
   isNotResponding,
 } from '../../../core/model/health/node-health';
 import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
+import { deniesUsAccess } from '../../../core/model/poll-results/refusals';
 import { classifyAddress, mayNodeRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
   formatMasterLinkFields,
@@ -44,9 +44,10 @@ import { brokenReplicationLinksIn, isReplicaInLoop } from './replication-links';
  * unknown.
  */
 function unprotectedPublicAddressOf(node: NodeSnapshot): string | undefined {
-  const { publishedPort, publishedOn = '0.0.0.0' } = node.container ?? {};
+  const { publishedPort, publishedHostIp: publishedOn = '0.0.0.0' } = node.container ?? {};
   if (publishedPort === undefined || isLoopback(publishedOn)) return undefined;
-  if (node.evidence?.config?.access.unnamed !== 'open' || isInProtectedMode(node)) return undefined;
+  if (node.evidence?.config?.authRules.defaultUserAccess !== 'open' || isInProtectedMode(node))
+    return undefined;
   const bindAddresses = boundAddresses(node);
   if (bindAddresses.length > 0 && bindAddresses.every(isLoopback)) return undefined;
   return `${publishedOn.includes(':') ? `[${publishedOn}]` : publishedOn}:${publishedPort}`;
@@ -58,7 +59,7 @@ export const demotedMasterRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'A master was made a replica of an unknown server while it was running',
   severities: ['error'],
-  repairs: ['takeOver'],
+  repairKinds: ['takeOver'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape !== 'replication' || mastersIn(snapshot).length > 0) return [];
@@ -96,7 +97,7 @@ export const demotedMasterRule = defineRule({
             inferredEvidenceLine(node, `reachable at ${unprotectedAddress}; requirepass is not set`),
         ],
         remedy: { kind: 'takeOver', replicas: [node.id] },
-        explains: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'],
+        symptoms: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'],
       };
     });
   },
@@ -108,15 +109,15 @@ export const noMasterRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'No master is responding',
   severities: ['error'],
-  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],
+  repairKinds: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],
   // A failover by sentinels takes down-after-milliseconds plus a few seconds. The health line reports it from the
   // start.
   reportAfterMs: 15_000,
   find: (snapshot) => {
     const nodesWithData = dataNodes(snapshot);
     const replicas = replicasIn(snapshot);
-    if (snapshot.shape === 'cluster' || replicas.length === 0 || awaitsFirstAnswers(snapshot)) return [];
-    if (nodesWithData.some((n) => observedRole(n) === 'master' || isMasterReportedByPeer(n, snapshot)))
+    if (snapshot.shape === 'cluster' || replicas.length === 0 || awaitsFirstPollResults(snapshot)) return [];
+    if (nodesWithData.some((n) => observedRole(n) === 'master' || isMasterAccordingToPeers(n, snapshot)))
       return [];
     // A master that rejects our connection may well be serving others.
     if (replicas.some(({ node }) => deniesUsAccess(masterOf(node, snapshot)))) return [];
@@ -133,7 +134,7 @@ export const noMasterRule = defineRule({
       .filter((_, i) => masters[i] === masterOutsideEngine)
       .map(({ node }) => node);
     return {
-      about: 'master',
+      subjectKey: 'master',
       what: masterOutsideEngine
         ? text(
             '{0} cannot connect to the master {1}',
@@ -146,7 +147,7 @@ export const noMasterRule = defineRule({
         : replicas.some(({ node }) => isReplicaInLoop(node, snapshot))
           ? text('When replicas replicate each other in a loop, none of them accepts writes.')
           : text('Writes are not possible.'),
-      nodes: nodesWithData.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
+      nodes: nodesWithData.filter((n) => n.pollResult.kind !== 'data').map((n) => n.id),
       evidence: [
         ...replicas.map(({ node, replication }) =>
           quotedEvidenceLine(node, `role:slave, ${formatMasterLinkFields(replication)}`),
@@ -154,7 +155,7 @@ export const noMasterRule = defineRule({
         ...stalledFailoverEvidence(snapshot),
       ],
       ...withholdRepairIfMasterOutsideEngine(masters, remedyForNoMaster(snapshot, nodesWithData), snapshot),
-      explains: replicas.some(({ replication }) => replication.priority !== 0) ? ['no-candidate'] : [],
+      symptoms: replicas.some(({ replication }) => replication.priority !== 0) ? ['no-candidate'] : [],
     };
   },
 });
@@ -175,7 +176,7 @@ export const upstreamDownRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'A replica replicates a node that is down, although there is a master',
   severities: ['error'],
-  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'repoint'],
+  repairKinds: ['startNodes', 'unpauseNodes', 'joinNetwork', 'repoint'],
   // After a failover, sentinels redirect the replicas one by one.
   reportAfterMs: 15_000,
   find: (snapshot) => {
@@ -189,7 +190,7 @@ export const upstreamDownRule = defineRule({
     );
     const masterReplicationIds = mastersIn(snapshot).flatMap(({ replication }) => [
       replication.replicationId,
-      replication.former?.id,
+      replication.formerHistory?.id,
     ]);
     // A master without the replicas' history may be unrelated. Then it is their own master that is down.
     const replicasSharingHistory = cutOffReplicas.filter(({ replication }) =>
@@ -201,7 +202,7 @@ export const upstreamDownRule = defineRule({
       // A former master would come back as a second one.
       const startRemedy = upstream.evidence?.startsAsMaster ? undefined : remedyForDownNodes([upstream]);
       return {
-        about: upstream.id,
+        subjectKey: upstream.id,
         what: text(
           '{0} is down, which cuts {1} off from the master {2}',
           upstream.name,
@@ -214,7 +215,7 @@ export const upstreamDownRule = defineRule({
           quotedEvidenceLine(node, formatMasterLinkFields(replication)),
         ),
         remedy: startRemedy ?? { kind: 'repoint', replicas: nodeIdsOf(nodes), master: master.id },
-        explains: [
+        symptoms: [
           ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),
           'no-candidate',
           'too-few-good-replicas',
@@ -228,7 +229,9 @@ export const upstreamDownRule = defineRule({
 function findAbandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const masters = mastersIn(snapshot);
   return masters.find((one) =>
-    masters.every((other) => other === one || other.replication.former?.id === one.replication.replicationId),
+    masters.every(
+      (other) => other === one || other.replication.formerHistory?.id === one.replication.replicationId,
+    ),
   )?.node;
 }
 
@@ -237,7 +240,7 @@ export const twoMastersRule = defineRule({
   optionalInputs: ['container', 'config'],
   summary: 'Several nodes claim to be master',
   severities: ['error'],
-  repairs: ['repoint'],
+  repairKinds: ['repoint'],
   // Sentinels need about ten seconds to turn a returning old master into a replica.
   reportAfterMs: 20_000,
   find: (snapshot) => {
@@ -250,8 +253,8 @@ export const twoMastersRule = defineRule({
     // The health reports an old master that has just restarted, until the sentinels have had their time.
     const hasJustReturned = (node: NodeSnapshot): boolean =>
       isBeingDemotedBySentinels(node, snapshot) &&
-      'server' in node.answer &&
-      (node.answer.server.uptimeSeconds ?? Infinity) < 20;
+      'server' in node.pollResult &&
+      (node.pollResult.server.uptimeSeconds ?? Infinity) < 20;
     if (otherMasters.every(hasJustReturned)) return [];
     const keyCountsText = text(
       'Their keys: {0}.',
@@ -307,19 +310,20 @@ export const masterLacksPasswordRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'The replicas of a Sentinel setup were given a password, but their master was not',
   severities: ['error'],
-  repairs: ['setMasterPassword'],
+  repairKinds: ['setMasterPassword'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape !== 'sentinel') return [];
     const links = brokenReplicationLinksIn(snapshot).filter(
       ({ node, mismatch }) =>
-        mismatch?.aspect === 'unwantedPassword' && node.evidence?.config?.access?.unnamed === 'password',
+        mismatch?.aspect === 'unwantedPassword' &&
+        node.evidence?.config?.authRules?.defaultUserAccess === 'password',
     );
     const [{ master, mismatch } = {}] = links;
     if (!master || !mismatch) return [];
     const replicas = links.map(({ node }) => node);
     return {
-      about: master.id,
+      subjectKey: master.id,
       what: text(
         'The master {0} has no password, although a password is required and sent by {1}',
         master.name,
@@ -334,7 +338,7 @@ export const masterLacksPasswordRule = defineRule({
         ...replicas.map((node) => inferredEvidenceLine(node, 'requirepass is set')),
       ],
       remedy: { kind: 'setMasterPassword', nodes: nodeIdsOf(replicas) },
-      explains: [{ rules: ['sync-fails'], on: nodeIdsOf(replicas) }],
+      symptoms: [{ rules: ['sync-fails'], onlyOnNodeIds: nodeIdsOf(replicas) }],
     };
   },
 });

@@ -1,8 +1,8 @@
 // Rules for nodes that were meant to form a topology, but have not connected.
 
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { seesAllDataNodesDown } from '../../../core/model/answers/peer-reports';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { seesAllDataNodesDown } from '../../../core/model/poll-results/peer-reports';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
 import {
   formatMasterLinkFields,
@@ -48,7 +48,7 @@ export const clusterNeverCreatedRule = defineRule({
   requiredInputs: ['cluster'],
   summary: 'Cluster nodes are running, but do not form a cluster',
   severities: ['error'],
-  repairs: ['createCluster'],
+  repairKinds: ['createCluster'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     if (snapshot.origin === 'created' || snapshot.nodes.length < 2) return [];
@@ -56,7 +56,7 @@ export const clusterNeverCreatedRule = defineRule({
     if (!isClusterUnformed(nodes)) return [];
     const hasKeys = nodes.some(({ node }) => keyCountOf(node) > 0);
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       what: hasKeys
         ? text(
             'These {0} nodes have keys, but do not form a cluster: each knows only itself',
@@ -73,7 +73,7 @@ export const clusterNeverCreatedRule = defineRule({
       nodes: nodes.map(({ node }) => node.id),
       evidence: evidenceOfFirstFew(nodes, ({ node, view }) => clusterSizeEvidenceLine(node, view)),
       remedy: { kind: 'createCluster' },
-      explains: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'],
+      symptoms: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'],
     };
   },
 });
@@ -122,8 +122,8 @@ const hasMissedFailover = (
   monitored.container?.state === 'exited' &&
   !view.masterRunId &&
   view.replicas.length === 0 &&
-  master?.answer.kind === 'data' &&
-  master.answer.replication.former !== undefined;
+  master?.pollResult.kind === 'data' &&
+  master.pollResult.replication.formerHistory !== undefined;
 
 /**
  * Whether the sentinels monitor an address that the topology no longer uses. Otherwise their master may just be down,
@@ -136,7 +136,7 @@ const isObsoleteAddress = (
   snapshot: TopologySnapshot,
 ): boolean =>
   !hasContainerOrPod(monitored) &&
-  !(monitored && 'server' in monitored.answer) &&
+  !(monitored && 'server' in monitored.pollResult) &&
   view.flags.includes('s_down') &&
   replicasIn(snapshot).every(({ node }) => masterOf(node, snapshot) === master);
 
@@ -145,19 +145,21 @@ export const sentinelWrongAddressRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
   severities: ['error'],
-  repairs: ['monitorMaster'],
+  repairKinds: ['monitorMaster'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
-    const misdirectedSentinels = unconnectedSentinels(snapshot).filter(({ node, view, monitored }) => {
-      if (view.failoverState && !seesAllDataNodesDown(view)) return false;
-      if (monitored?.container) return hasMissedFailover(view, monitored, master);
-      if (!node.container && !loopsBackToSameContainer(view.masterIp, node, master))
-        return master !== undefined && isObsoleteAddress(monitored, view, master, snapshot);
-      return (
-        master !== undefined || (!view.masterRunId && loopsBackToSameContainer(view.masterIp, node, master))
-      );
-    });
+    const misdirectedSentinels = unconnectedSentinels(snapshot).filter(
+      ({ node, view, monitoredNode: monitored }) => {
+        if (view.failoverState && !seesAllDataNodesDown(view)) return false;
+        if (monitored?.container) return hasMissedFailover(view, monitored, master);
+        if (!node.container && !loopsBackToSameContainer(view.masterIp, node, master))
+          return master !== undefined && isObsoleteAddress(monitored, view, master, snapshot);
+        return (
+          master !== undefined || (!view.masterRunId && loopsBackToSameContainer(view.masterIp, node, master))
+        );
+      },
+    );
     const [first] = misdirectedSentinels;
     if (!first) return [];
     // If other sentinels have the right address, `masters-differ` says as much and offers the same repair.
@@ -187,10 +189,13 @@ export const sentinelWrongAddressRule = defineRule({
         : text(
             'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
           ),
-      explains: [
+      symptoms: [
         ...MASTER_NOT_REACHED_SYMPTOMS,
-        { rules: ['stale-replicas', 'stale-sentinels'], on: sentinelIds },
-        !first.node.container && ['no-candidate', { rules: ['server-down'], on: nodeIdsOf(obsoleteNodes) }],
+        { rules: ['stale-replicas', 'stale-sentinels'], onlyOnNodeIds: sentinelIds },
+        !first.node.container && [
+          'no-candidate',
+          { rules: ['server-down'], onlyOnNodeIds: nodeIdsOf(obsoleteNodes) },
+        ],
       ],
     };
   },
@@ -201,7 +206,7 @@ function describeWrongAddress(
   names: string,
   master: NodeSnapshot | undefined,
 ): Text {
-  const { node, view, monitored } = sentinel;
+  const { node, view, monitoredNode: monitored } = sentinel;
   if (master && monitored?.container)
     return text(
       'On {0}, “sentinel monitor” still points to the stopped {1}, but {2} has taken over',
@@ -250,7 +255,7 @@ export const sentinelOtherNetworkRule = defineRule({
   requiredInputs: ['container'],
   summary: 'Sentinels share no network with their master',
   severities: ['error'],
-  repairs: ['joinNetwork'],
+  repairKinds: ['joinNetwork'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
@@ -281,7 +286,7 @@ export const sentinelOtherNetworkRule = defineRule({
         inferredEvidenceLine(node, describeNetworks(node)),
       ),
       remedy: { kind: 'joinNetwork', nodes: nodeIdsOf(isolatedSentinels), network },
-      explains: [...MASTER_NOT_REACHED_SYMPTOMS, 'sentinel-wrong-address'],
+      symptoms: [...MASTER_NOT_REACHED_SYMPTOMS, 'sentinel-wrong-address'],
     };
   },
 });
@@ -290,27 +295,29 @@ export const sameSentinelIdRule = defineRule({
   id: 'same-sentinel-id',
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
-  repairs: ['renewSentinelIds'],
+  repairKinds: ['renewSentinelIds'],
   find: (snapshot) =>
-    groupBy(sentinelsIn(snapshot), ({ answer }) => answer.myId).flatMap((duplicates): RuleMatchDraft | [] => {
-      const id = duplicates[0].answer.myId;
-      const nodes = duplicates.map(({ node }) => node);
-      if (id === '' || nodes.length < 2) return [];
-      return {
-        about: id,
-        what: text(
-          '{0} have the same sentinel id: their configuration file was copied or is shared',
-          joinFirstThreeNames(nodes),
-        ),
-        why: text(
-          'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
-        ),
-        nodes: nodeIdsOf(nodes),
-        evidence: nodes.map((node) => quotedEvidenceLine(node, id)),
-        remedy: { kind: 'renewSentinelIds', sentinels: nodeIdsOf(nodes) },
-        explains: NO_MAJORITY_SYMPTOMS,
-      };
-    }),
+    groupBy(sentinelsIn(snapshot), ({ pollResult }) => pollResult.myId).flatMap(
+      (duplicates): RuleMatchDraft | [] => {
+        const id = duplicates[0].pollResult.myId;
+        const nodes = duplicates.map(({ node }) => node);
+        if (id === '' || nodes.length < 2) return [];
+        return {
+          subjectKey: id,
+          what: text(
+            '{0} have the same sentinel id: their configuration file was copied or is shared',
+            joinFirstThreeNames(nodes),
+          ),
+          why: text(
+            'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
+          ),
+          nodes: nodeIdsOf(nodes),
+          evidence: nodes.map((node) => quotedEvidenceLine(node, id)),
+          remedy: { kind: 'renewSentinelIds', sentinels: nodeIdsOf(nodes) },
+          symptoms: NO_MAJORITY_SYMPTOMS,
+        };
+      },
+    ),
 });
 
 export const sentinelsNotDiscoveredRule = defineRule({
@@ -320,7 +327,7 @@ export const sentinelsNotDiscoveredRule = defineRule({
   severities: ['error'],
   // Sentinels announce themselves every two seconds.
   reportAfterMs: 10_000,
-  settleMs: 4000,
+  waitToClearMs: 4000,
   find: (snapshot) => {
     const sentinels = monitoringSentinelsIn(snapshot);
     const masterKeyOf = ({ view }: MonitoringSentinel) => `${view.masterName} ${masterAddressOf(view)}`;
@@ -332,7 +339,7 @@ export const sentinelsNotDiscoveredRule = defineRule({
     const [first] = isolatedSentinels;
     if (!first) return [];
     return {
-      about: 'sentinels',
+      subjectKey: 'sentinels',
       what: text(
         'These sentinels have not discovered all the other sentinels: {0}',
         joinFirstThreeNames(isolatedSentinels.map(({ node }) => node)),
@@ -346,7 +353,7 @@ export const sentinelsNotDiscoveredRule = defineRule({
         'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
         redisCliLineFor(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
       ),
-      explains: ['quorum-too-large', 'no-quorum'],
+      symptoms: ['quorum-too-large', 'no-quorum'],
     };
   },
 });
@@ -358,16 +365,16 @@ export const linkToLoopbackRule = defineRule({
   optionalInputs: ['container'],
   summary: 'A replica looks for its master at 127.0.0.1, which is its own container',
   severities: ['error'],
-  repairs: ['repoint'],
+  repairKinds: ['repoint'],
   reportAfterMs: 5000,
   find: matchEachNodeOf(replicasIn, ({ node, replication }, snapshot) => {
     if (snapshot.shape === 'cluster') return undefined;
-    const { link, masterHost, masterPort } = replication;
+    const { linkStatus: link, masterHost, masterPort } = replication;
     const master =
       onlyMaster(snapshot) ??
-      (snapshot.manual && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
+      (snapshot.manualMode && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
     // On the built-in engine such a link works, but a user who wires by hand would take home an address that fails elsewhere.
-    if (!master || (link === 'up' && !snapshot.manual) || masterPort === node.port) return undefined;
+    if (!master || (link === 'up' && !snapshot.manualMode) || masterPort === node.port) return undefined;
     if (!loopsBackToSameContainer(masterHost, node, master) || findNodeAt(snapshot, masterHost, masterPort))
       return undefined;
     const address = `${masterHost}:${masterPort}`;
@@ -391,10 +398,10 @@ export const linkToLoopbackRule = defineRule({
       ),
       evidence: [quotedEvidenceLine(node, formatMasterLinkFields(replication))],
       remedy: { kind: 'repoint', replicas: [node.id], master: master.id },
-      explains: [
+      symptoms: [
         {
           rules: ['link-refused', 'link-wrong-port', 'no-candidate', 'unreachable-replica'],
-          on: [node.id],
+          onlyOnNodeIds: [node.id],
         },
       ],
     };

@@ -31,7 +31,7 @@ function appearsAtGatewayAddress({ node, replication }: ReplicaNode, snapshot: T
     : classifyAddress(replication.masterHost, snapshot) === 'elsewhere';
   const isThroughHost = leavesItsNetwork && networksOf(node)?.includes('host') === false;
   const announcedPort = Number(settingValueOf(node, 'replica-announce-port') ?? node.port);
-  const runId = node.answer.kind === 'data' && node.answer.server.runId;
+  const runId = node.pollResult.kind === 'data' && node.pollResult.server.runId;
   const isKnownToSentinels = sentinelsIn(snapshot).some(({ view }) =>
     view?.replicas.some((one) => one.runId === runId),
   );
@@ -80,7 +80,7 @@ export const replicaAppearsAtGatewayRule = defineRule({
   requiredInputs: ['container', 'config'],
   summary: 'Replicas connect through a published port, so the sentinels look for them in the wrong place',
   severities: ['error'],
-  repairs: ['announcePublishedPorts'],
+  repairKinds: ['announcePublishedPorts'],
   find: (snapshot) => {
     const replicas = replicasIn(snapshot).filter((one) => appearsAtGatewayAddress(one, snapshot));
     const [first] = replicas;
@@ -90,7 +90,7 @@ export const replicaAppearsAtGatewayRule = defineRule({
     const host = first.replication.masterHost;
     const unpublishedNodes = nodes.filter(({ container }) => container?.publishedPort === undefined);
     return {
-      about: master.id,
+      subjectKey: master.id,
       what: text(
         'The sentinels cannot find {0}: replica-announce-ip and replica-announce-port are not set',
         joinFirstThreeNames(nodes),
@@ -117,8 +117,8 @@ export const replicaAppearsAtGatewayRule = defineRule({
               host,
             ),
       ...(!master.container && describeForRemoteMaster(first.node)),
-      isLasting: true,
-      explains: [
+      isPermanent: true,
+      symptoms: [
         'chained-replica',
         'demoted-master',
         'ghost-failover',
@@ -146,7 +146,7 @@ export const replicaAnnouncesMasterAddressRule = defineRule({
   requiredInputs: ['config'],
   summary: 'A replica announces its master’s address, so the sentinels make the master its own replica',
   severities: ['error'],
-  repairs: ['stopAnnouncingMaster'],
+  repairKinds: ['stopAnnouncingMaster'],
   find: matchEachNodeOf(replicasIn, ({ node }, snapshot) => {
     const master = masterOf(node, snapshot);
     if (snapshot.shape !== 'sentinel' || !master || master === node) return undefined;
@@ -169,7 +169,7 @@ export const replicaAnnouncesMasterAddressRule = defineRule({
     const directives = announcements.map(({ directive }) => directive);
     const isMasterReplicatingItself = observedRole(master) === 'replica';
     return {
-      about: node.id,
+      subjectKey: node.id,
       what: text(
         '{0} announces the address of its master {1} ({2})',
         node.name,
@@ -182,7 +182,7 @@ export const replicaAnnouncesMasterAddressRule = defineRule({
       nodes: [node.id, ...(isMasterReplicatingItself ? [master.id] : [])],
       evidence: [...directives.map((directive) => settingEvidenceLine(node, directive)), ...sentinelLines],
       remedy: { kind: 'stopAnnouncingMaster', replica: node.id, master: master.id, directives },
-      explains: [
+      symptoms: [
         'link-to-itself',
         'chained-replica',
         'unreachable-replica',

@@ -24,7 +24,7 @@ export function breakReplicationLoopRemedy(snapshot: TopologySnapshot): RuleMatc
     findFailingOverSentinel(snapshot) !== undefined
   )
     return undefined;
-  const monitoredNodes = monitoringSentinelsIn(snapshot).map((sentinel) => sentinel.monitored);
+  const monitoredNodes = monitoringSentinelsIn(snapshot).map((sentinel) => sentinel.monitoredNode);
   const hasAllKeysScore = (node: NodeSnapshot): number =>
     Number(nodesWithData.every((other) => other === node || hasAllKeysOf(node, other)));
   const monitoredScore = (node: NodeSnapshot): number => Number(monitoredNodes.includes(node));
@@ -51,5 +51,5 @@ export function breakReplicationLoopRemedy(snapshot: TopologySnapshot): RuleMatc
     ],
   };
   const commands = manualShellCommandsOf(plan, snapshot);
-  return { remedy: manualStepsAdviceOf(plan, commands) ?? advice, commands };
+  return { remedy: manualStepsAdviceOf(plan, commands) ?? advice, shellCommands: commands };
 }

@@ -18,7 +18,7 @@ export const replicaBehindRule = defineRule({
   severities: ['warning'],
   reportAfterMs: 2000,
   find: matchEachNodeOf(replicasIn, ({ node, replication }, snapshot) => {
-    const lag = replication.link === 'up' ? sustainedLagBytes(node, snapshot) : undefined;
+    const lag = replication.linkStatus === 'up' ? sustainedLagBytes(node, snapshot) : undefined;
     if (lag === undefined) return undefined;
     return {
       what: text('{0} keeps lagging behind its master, currently by {1}', node.name, formatBytes(lag)),
@@ -35,7 +35,7 @@ export const replicaBehindRule = defineRule({
         'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
         redisCliLineFor(node, 'SLOWLOG', 'GET'),
       ),
-      explains: symptomsOfLostReplica(node, snapshot),
+      symptoms: symptomsOfLostReplica(node, snapshot),
     };
   }),
 });
@@ -79,15 +79,15 @@ export const fullSyncLoopRule = defineRule({
   optionalInputs: ['config', 'log', 'acl'],
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
-  repairs: ['enlargeReplicaBuffer'],
+  repairKinds: ['enlargeReplicaBuffer'],
   find: matchEachNodeOf(mastersIn, ({ node, replication }, snapshot) => {
-    const { counters, earlier = counters, config, log } = node.evidence ?? {};
+    const { counters, earlierCounters: earlier = counters, config, log } = node.evidence ?? {};
     if (!counters || !earlier) return undefined;
     const fullSyncCount =
       counters.replicationId === earlier.replicationId ? counters.fullSyncs - earlier.fullSyncs : 0;
     const exceedsThreshold = fullSyncCount >= SYNC_LOOP_THRESHOLD * Math.max(1, replication.replicas.length);
     const disconnectedReplicas = replicasIn(snapshot).filter(
-      (r) => r.replication.link === 'down' && masterOf(r.node, snapshot) === node,
+      (r) => r.replication.linkStatus === 'down' && masterOf(r.node, snapshot) === node,
     );
     const overflows = bufferOverflowsOf(node);
     const lastOverflow = overflows.at(-1);
@@ -123,7 +123,7 @@ export const fullSyncLoopRule = defineRule({
             adviseRunningCommand(showLogCommandLine(disconnectedReplicas[0]?.node ?? node)),
           )
         : { kind: 'enlargeReplicaBuffer', node: node.id },
-      explains: [{ rules: ['link-unexplained'], on: disconnectedReplicas.map((r) => r.node.id) }],
+      symptoms: [{ rules: ['link-unexplained'], onlyOnNodeIds: disconnectedReplicas.map((r) => r.node.id) }],
     };
   }),
 });

@@ -1,4 +1,4 @@
-import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../../../core/model/cluster-facts';
 import { fullSyncState } from '../../../core/model/health/replica-progress';
 import { mayNodeRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
@@ -36,7 +36,7 @@ import {
 } from '../../logs/known-messages';
 import { findUnresolvedHostnames, latestLogEntries } from '../../logs/log-causes';
 import { mostCommonNetwork, nodesShareNoNetwork } from '../../networks';
-import { recentRefusalLines } from '../../recent-refusals';
+import { recentRefusalEvidenceLines } from '../../recent-refusals';
 import { type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
 import {
   type ConditionalList,
@@ -52,15 +52,15 @@ import { adviseCheckingRemoteMachine } from '../nodes-outside-engine';
 import { breakReplicationLoopRemedy } from './replica-loop';
 
 /** The rule that reports a broken link. */
-type LinkCause = Extract<RuleId, `link-${string}` | 'sync-fails' | 'upstream-away'>;
+type BrokenLinkRuleId = Extract<RuleId, `link-${string}` | 'sync-fails' | 'upstream-away'>;
 
 /** A replica without a link to its master, and the likely cause. */
 interface BrokenReplicationLink extends ReplicaNode {
-  readonly dialed: NodeLink['dialed'];
+  readonly dialedAddress: NodeLink['dialedAddress'];
   readonly address: string;
   /** The node at that address; undefined if it is none of this topology's nodes. */
   readonly master: NodeSnapshot | undefined;
-  readonly cause: LinkCause;
+  readonly cause: BrokenLinkRuleId;
   readonly mismatch: LinkMismatch | undefined;
 }
 
@@ -70,7 +70,8 @@ interface BrokenReplicationLink extends ReplicaNode {
  */
 export function brokenReplicationLinksIn(snapshot: TopologySnapshot): BrokenReplicationLink[] {
   return replicasIn(snapshot).flatMap(({ node, replication }) => {
-    if (replication.link === 'up' || masterOf(node, snapshot)?.evidence?.misannounced) return [];
+    if (replication.linkStatus === 'up' || masterOf(node, snapshot)?.evidence?.wrongAnnouncedAddress)
+      return [];
     const syncState = fullSyncState(node, snapshot);
     const hasFailed =
       findLogMessageExplanation(node.evidence?.linkError, SYNC_ERROR_EXPLANATIONS) !== undefined;
@@ -82,9 +83,16 @@ export function brokenReplicationLinksIn(snapshot: TopologySnapshot): BrokenRepl
       : (findDataNodeOnDialedHost({ node, replication }, snapshot) ?? master);
     const mismatch =
       target && target !== node && (isServerProcessUp(target) || nodesShareNoNetwork(node, target))
-        ? findLinkMismatch({ kind: 'replication', from: node, to: target, dialed }, snapshot)
+        ? findLinkMismatch({ kind: 'replication', from: node, to: target, dialedAddress: dialed }, snapshot)
         : undefined;
-    const link = { node, replication, master, mismatch, dialed, address: `${dialed.host}:${dialed.port}` };
+    const link = {
+      node,
+      replication,
+      master,
+      mismatch,
+      dialedAddress: dialed,
+      address: `${dialed.host}:${dialed.port}`,
+    };
     const cause = causeOf(link, snapshot);
     return syncState === 'asked' && !mismatch && !node.evidence?.linkError ? [] : { ...link, cause };
   });
@@ -96,13 +104,14 @@ function findDataNodeOnDialedHost(
   { nodes }: TopologySnapshot,
 ): NodeSnapshot | undefined {
   const nodesOnHost = nodes.filter(
-    (n) => n !== node && n.container && n.intended !== 'sentinel' && isHostOfNode(n, replication.masterHost),
+    (n) =>
+      n !== node && n.container && n.intendedRole !== 'sentinel' && isHostOfNode(n, replication.masterHost),
   );
   return nodesOnHost.length === 1 ? nodesOnHost[0] : nodesOnHost.find((n) => observedRole(n) === 'master');
 }
 
 /** The mismatches that have a rule of their own. */
-const CAUSES_BY_ASPECT: Partial<Record<LinkMismatch['aspect'], LinkCause>> = {
+const CAUSES_BY_ASPECT: Partial<Record<LinkMismatch['aspect'], BrokenLinkRuleId>> = {
   network: 'link-other-network',
   port: 'link-wrong-port',
   protectedMode: 'link-protected-mode',
@@ -112,13 +121,13 @@ const CAUSES_BY_ASPECT: Partial<Record<LinkMismatch['aspect'], LinkCause>> = {
   wrongPassword: 'link-wrong-password',
 };
 
-function causeOf(link: Omit<BrokenReplicationLink, 'cause'>, snapshot: TopologySnapshot): LinkCause {
+function causeOf(link: Omit<BrokenReplicationLink, 'cause'>, snapshot: TopologySnapshot): BrokenLinkRuleId {
   const { node, replication, master, mismatch } = link;
   if (master === node || masterOf(node, snapshot) === node) return 'link-to-itself';
   if (replication.masterPort === node.port && loopbackLeadsToNodeItself(node, replication.masterHost))
     return 'link-to-itself';
   if (master && isReplicaInLoop(node, snapshot)) return 'link-ring';
-  if (master?.answer.kind === 'sentinel') return 'link-wrong-port';
+  if (master?.pollResult.kind === 'sentinel') return 'link-wrong-port';
   if (mismatch) return CAUSES_BY_ASPECT[mismatch.aspect] ?? 'sync-fails';
   // An address without a container that has never answered is more likely a mistake than a master that is away.
   const isMasterUnknown =
@@ -126,12 +135,12 @@ function causeOf(link: Omit<BrokenReplicationLink, 'cause'>, snapshot: TopologyS
     (node.container &&
       !master.container &&
       replication.linkDownSeconds === -1 &&
-      !isMasterReportedByPeer(master, snapshot));
+      !isMasterAccordingToPeers(master, snapshot));
   const { linkError = '' } = node.evidence ?? {};
   const isPasswordRejected = /WRONGPASS|invalid password|invalid username-password/i.test(linkError);
   // A master that rejects our login too is not away.
-  if (isPasswordRejected && master?.answer.kind === 'notAsked') return 'link-wrong-password';
-  if (!isMasterUnknown && master.answer.kind !== 'data') return 'upstream-away';
+  if (isPasswordRejected && master?.pollResult.kind === 'notAsked') return 'link-wrong-password';
+  if (!isMasterUnknown && master.pollResult.kind !== 'data') return 'upstream-away';
   const nodeOnHost = master ? undefined : findDataNodeOnDialedHost(link, snapshot);
   if (nodeOnHost && nodeOnHost.port !== replication.masterPort) return 'link-wrong-port';
   // The settings agree, or could not be read.
@@ -170,11 +179,11 @@ function findLoggedSyncError({ evidence }: NodeSnapshot): LogMessageExplanation 
 export function isReplicaInLoop(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   let current: NodeSnapshot | undefined = start;
   for (let hops = 0; hops < snapshot.nodes.length && current; hops++) {
-    if (current.answer.kind !== 'data' || current.answer.replication.role !== 'replica') return false;
+    if (current.pollResult.kind !== 'data' || current.pollResult.replication.role !== 'replica') return false;
     current = findNodeAt(
       snapshot,
-      current.answer.replication.masterHost,
-      current.answer.replication.masterPort,
+      current.pollResult.replication.masterHost,
+      current.pollResult.replication.masterPort,
     );
     if (current === start) return true;
   }
@@ -206,15 +215,15 @@ function linkEvidence({
     mismatch?.evidence,
     linkError !== undefined && quotedEvidenceLine(node, linkError),
     master && peerError && quotedEvidenceLine(master, peerError.message),
-    master && cause === 'link-unexplained' && recentRefusalLines(master),
+    master && cause === 'link-unexplained' && recentRefusalEvidenceLines(master),
     rejectsReads && quotedEvidenceLine(node, 'replica-serve-stale-data no'),
     rejectsReads && inferredEvidenceLine(node, 'reads fail with MASTERDOWN'),
   ];
 }
 
 interface LinkRuleDefinition
-  extends Pick<RuleDefinition, 'requiredInputs' | 'summary' | 'repairs' | 'settleMs'> {
-  readonly id: LinkCause;
+  extends Pick<RuleDefinition, 'requiredInputs' | 'summary' | 'repairKinds' | 'waitToClearMs'> {
+  readonly id: BrokenLinkRuleId;
   readonly what: (link: BrokenReplicationLink, snapshot: TopologySnapshot) => Text;
   readonly why: Text;
   readonly remedy: (
@@ -236,14 +245,14 @@ function symptomsOf(link: BrokenReplicationLink, snapshot: TopologySnapshot): Sy
   return [
     ...symptomsOfLostReplica(node, snapshot),
     // A replica without a link refuses its own replicas (NOMASTERLINK).
-    { rules: ['link-unexplained'], on: nodeIdsOf(replicasOfMasters([node], snapshot)) },
+    { rules: ['link-unexplained'], onlyOnNodeIds: nodeIdsOf(replicasOfMasters([node], snapshot)) },
     // The master rejects us as well, or we cannot see it, so nothing shows that it is down.
     (rejectsUsToo || remoteMasterOf(link, snapshot)) && 'no-master',
     // The commands for pods repair the whole loop.
     cause === 'link-ring' &&
       node.pod && ['link-ring', 'link-unexplained', 'chained-replica', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
     replication.priority !== 0 && 'no-candidate',
-    cause === 'sync-fails' && master && { rules: ['sync-loop'], on: [master.id] },
+    cause === 'sync-fails' && master && { rules: ['sync-loop'], onlyOnNodeIds: [master.id] },
   ];
 }
 
@@ -263,7 +272,7 @@ function defineLinkRule({ what, why, hint, remedy, manualRemedy, ...rule }: Link
         why: withHint(why, hint?.(link)),
         evidence: linkEvidence(link),
         ...(manualRemedy?.(link, snapshot) ?? { remedy: remedy(link, soleMasterOf(snapshot)) }),
-        explains: symptomsOf(link, snapshot),
+        symptoms: symptomsOf(link, snapshot),
       };
     }),
   });
@@ -282,7 +291,7 @@ export const linkOtherNetworkRule = defineLinkRule({
   id: 'link-other-network',
   requiredInputs: ['container'],
   summary: 'A replica shares no network with its master',
-  repairs: ['joinNetwork'],
+  repairKinds: ['joinNetwork'],
   what: ({ node, address }) => text('{0} shares no network with its master {1}', node.name, address),
   why: text(
     'Containers can reach each other only on a shared network, so this replica is becoming outdated.',
@@ -312,7 +321,7 @@ const remoteMasterOf = (
 export const linkToUnknownServerRule = defineLinkRule({
   id: 'link-refused',
   summary: 'A replica replicates a server that is not one of these nodes',
-  repairs: ['repoint'],
+  repairKinds: ['repoint'],
   what: (link, snapshot) => {
     const { node, address } = link;
     const { masterHost } = link.replication;
@@ -334,7 +343,7 @@ export const linkToUnknownServerRule = defineLinkRule({
 export const replicationLoopRule = defineLinkRule({
   id: 'link-ring',
   summary: 'Replicas replicate each other',
-  repairs: ['repoint', 'takeOver'],
+  repairKinds: ['repoint', 'takeOver'],
   what: ({ node, address }) =>
     text('{0} replicates {1}, and the replication chain loops back to {0}', node.name, address),
   why: text('When replicas replicate each other in a loop, none of them accepts writes.'),
@@ -347,7 +356,7 @@ export const replicationLoopRule = defineLinkRule({
 export const linkToItselfRule = defineLinkRule({
   id: 'link-to-itself',
   summary: 'A replica is configured to replicate itself',
-  repairs: ['repoint'],
+  repairKinds: ['repoint'],
   what: ({ node, address }) => text('{0} is configured to replicate itself ({1})', node.name, address),
   why: text('It accepts no writes from clients, and receives none from a master.'),
   remedy: followMasterRemedy,
@@ -362,7 +371,7 @@ export const linkToItselfRule = defineLinkRule({
         'There is no master. The other nodes follow {0} and have no more keys than it, so make it the master. They then take over its data.',
         node.name,
       ),
-      commands: [redisCliLineFor(node, 'REPLICAOF', 'NO', 'ONE')],
+      shellCommands: [redisCliLineFor(node, 'REPLICAOF', 'NO', 'ONE')],
     };
   },
 });
@@ -371,12 +380,12 @@ export const linkUnexplainedRule = defineLinkRule({
   id: 'link-unexplained',
   summary: 'A replica is not connected to its master, although the master responds',
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
-  settleMs: 7000,
+  waitToClearMs: 7000,
   what: ({ node, address }) =>
     text('{0} is not connected to its master {1}, although the master responds', node.name, address),
   why: text('This replica receives no updates, so its data is becoming outdated.'),
   hint: ({ node, master, replication }) => {
-    const uptime = master?.answer.kind === 'data' ? master.answer.server.uptimeSeconds : undefined;
+    const uptime = master?.pollResult.kind === 'data' ? master.pollResult.server.uptimeSeconds : undefined;
     const isNewPod = master?.pod && uptime !== undefined && uptime <= (replication.linkDownSeconds ?? 0);
     const isDialing = /sync started$/.test(node.evidence?.log?.at(-1)?.message ?? '');
     return isNewPod && isDialing
@@ -385,15 +394,15 @@ export const linkUnexplainedRule = defineLinkRule({
         )
       : undefined;
   },
-  remedy: ({ node, master = node, dialed }) =>
-    adviseOnUnexplainedLink({ kind: 'replication', from: node, to: master, dialed }),
+  remedy: ({ node, master = node, dialedAddress: dialed }) =>
+    adviseOnUnexplainedLink({ kind: 'replication', from: node, to: master, dialedAddress: dialed }),
 });
 
 export const syncFailsRule = defineLinkRule({
   id: 'sync-fails',
   requiredInputs: ['config', 'log'],
   summary: 'A replica cannot synchronize, for a reason that its log or the settings show',
-  repairs: ['setMasterPassword', 'setConfig', 'repoint'],
+  repairKinds: ['setMasterPassword', 'setConfig', 'repoint'],
   what: (link) =>
     text(
       '{0} cannot synchronize with its master: {1}',
@@ -414,10 +423,10 @@ export const syncFailsRule = defineLinkRule({
     const refusedCommand = /NOPERM.* run the '([\w|-]+)' command/.exec(node.evidence?.linkError ?? '')?.[1];
     if (mismatch || refusedCommand === undefined) return undefined;
     const user = node.evidence?.config?.masterLogin?.user || 'default';
-    const respondingNodes = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
+    const respondingNodes = dataNodes(snapshot).filter(({ pollResult }) => pollResult.kind === 'data');
     return {
       remedy: text('Give the user {0} the permission {1} on every node.', user, `+${refusedCommand}`),
-      commands: respondingNodes.map((one) =>
+      shellCommands: respondingNodes.map((one) =>
         redisCliLineFor(one, 'ACL', 'SETUSER', user, `+${refusedCommand}`),
       ),
     };
@@ -428,7 +437,7 @@ export const linkWithoutPasswordRule = defineLinkRule({
   id: 'link-without-password',
   requiredInputs: ['config'],
   summary: 'A replica sends no password, but its master requires one',
-  repairs: ['setMasterPassword'],
+  repairKinds: ['setMasterPassword'],
   what: ({ node, address }) =>
     text('{0} sends no password, but its master {1} requires one', node.name, address),
   why: text('The master refuses the replication request, so this replica is becoming outdated.'),
@@ -439,14 +448,14 @@ export const linkWrongPasswordRule = defineLinkRule({
   id: 'link-wrong-password',
   requiredInputs: ['config'],
   summary: 'A master rejects the user or password of its replica',
-  repairs: ['setMasterPassword'],
+  repairKinds: ['setMasterPassword'],
   what: ({ node, address, mismatch }) =>
-    mismatch?.unnamedUser
+    mismatch?.userMissingFromAuth
       ? text(
           '{0} sends the password of the user {2} to its master {1}, but masteruser is not set',
           node.name,
           address,
-          mismatch.unnamedUser,
+          mismatch.userMissingFromAuth,
         )
       : text('{0} logs in with a user or password that its master {1} rejects', node.name, address),
   why: text('The master refuses the replication request, so this replica is becoming outdated.'),
@@ -456,7 +465,7 @@ export const linkWrongPasswordRule = defineLinkRule({
 export const linkWrongPortRule = defineLinkRule({
   id: 'link-wrong-port',
   summary: 'A replica looks for its master at the wrong port',
-  repairs: ['repoint'],
+  repairKinds: ['repoint'],
   what: ({ node, address }) =>
     text('{0} replicates {1}: the host is right, but the port is wrong', node.name, address),
   why: text('The port a server listens on is not always the one it is published on.'),

@@ -30,7 +30,7 @@ export const chainedReplicaRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'A replica replicates another replica',
   severities: ['info'],
-  repairs: ['repoint'],
+  repairKinds: ['repoint'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const nodesWithBrokenLink = new Set(brokenReplicationLinksIn(snapshot).map((b) => b.node));
@@ -84,7 +84,7 @@ export const differingImagesRule = defineRule({
       const imageIds = new Set(nodesWithImage.map((n) => n.evidence?.container?.imageId));
       if (image === undefined || imageIds.size < 2) return [];
       return {
-        about: image,
+        subjectKey: image,
         what: text('Containers with the image name {0} were created from different images', image),
         why: text('The image name now refers to a different image, so the nodes run different versions.'),
         nodes: nodesWithImage.map((n) => n.id),
@@ -107,11 +107,11 @@ export const masterWithoutPersistenceRule = defineRule({
   optionalInputs: ['container'],
   summary: 'A master does not persist its data but restarts automatically',
   severities: ['error'],
-  repairs: ['enablePersistence'],
+  repairKinds: ['enablePersistence'],
   find: matchEachNodeOf(mastersIn, ({ node, replication }) => {
     const config = node.evidence?.config;
     const process = processFactsOf(node);
-    if (!config || config.persistent || !process || process.restartPolicy === 'no') return undefined;
+    if (!config || config.hasPersistence || !process || process.restartPolicy === 'no') return undefined;
     // A master that starts with `appendonly yes` loads its old append-only file, so it comes back outdated, not empty.
     if (replication.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return undefined;
     return {
@@ -134,10 +134,10 @@ export const loadsOutdatedDataAtRestartRule = defineRule({
   requiredInputs: ['container'],
   summary: 'A master will load outdated data when it restarts',
   severities: ['error', 'warning'],
-  repairs: ['enablePersistence'],
+  repairKinds: ['enablePersistence'],
   find: matchEachNodeOf(mastersIn, ({ node }) => {
     const persistenceAtStart = node.evidence?.persistenceAtStart;
-    const isAofEnabled = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
+    const isAofEnabled = node.pollResult.kind === 'data' && node.pollResult.server.isAofEnabled;
     if (persistenceAtStart === undefined || isAofEnabled === (persistenceAtStart === 'aof')) return undefined;
     return {
       severity: isAofEnabled ? 'warning' : 'error',
@@ -166,12 +166,12 @@ export const mixedVersionsRule = defineRule({
   severities: ['info'],
   find: ({ nodes }) => {
     const nodeVersions = nodes.flatMap((node) =>
-      node.answer.kind === 'data' ? [{ node, version: versionOf(node.answer.server) }] : [],
+      node.pollResult.kind === 'data' ? [{ node, version: versionOf(node.pollResult.server) }] : [],
     );
     const versions = [...new Set(nodeVersions.map((v) => v.version))].sort();
     if (versions.length < 2) return [];
     return {
-      about: versions.join(' '),
+      subjectKey: versions.join(' '),
       what: text('Nodes run different versions: {0}', versions.join(', ')),
       why: text('A replica that is older than its master may not understand the replication stream.'),
       nodes: nodeVersions.map((v) => v.node.id),
@@ -197,10 +197,10 @@ export const smallBacklogRule = defineRule({
   optionalInputs: ['container'],
   summary: 'The replication backlog holds only a few seconds of writes',
   severities: ['info'],
-  repairs: ['enlargeBacklog'],
+  repairKinds: ['enlargeBacklog'],
   reportAfterMs: MIN_SAMPLE_INTERVAL_MS,
   // A single diagnosis has only the server's own rate, which still shows a burst 1.6 s after its end. It asks again after 2 s.
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: matchEachNodeOf(mastersIn, ({ node, replication }, snapshot) => {
     const rate = writeRateOf(node);
     if (
@@ -225,7 +225,7 @@ export const smallBacklogRule = defineRule({
         inferredEvidenceLine(node, `${Math.round(rate)} bytes of writes a second`),
       ],
       remedy: enlargeBacklogRemedy(node, rate),
-      isChoice: isConfiguredAtStart(node, snapshot, 'repl-backlog-size'),
+      isDeliberateSetting: isConfiguredAtStart(node, snapshot, 'repl-backlog-size'),
     };
   }),
 });
@@ -238,11 +238,11 @@ const MAX_BACKLOG_MEMORY_SHARE = 0.1;
 
 /** A backlog for a minute of writes, or for less if memory is limited. @param rate bytes written per second */
 function enlargeBacklogRemedy(
-  { id, answer, evidence }: NodeSnapshot,
+  { id, pollResult, evidence }: NodeSnapshot,
   rate: number,
 ): RuleMatchDraft['remedy'] {
   const limits = [
-    answer.kind === 'data' ? answer.server.maxMemory : 0,
+    pollResult.kind === 'data' ? pollResult.server.maxMemory : 0,
     evidence?.container?.memoryLimit ?? 0,
   ].filter((limit) => limit > 0);
   const maxMb = Math.floor((Math.min(...limits) * MAX_BACKLOG_MEMORY_SHARE) / MB);
@@ -257,10 +257,10 @@ function enlargeBacklogRemedy(
 
 /** Bytes per second over the last minute, or since the first sample, or else right now; NaN if unknown. */
 function writeRateOf({ evidence }: NodeSnapshot): number {
-  const { counters, earlier } = evidence ?? {};
+  const { counters, earlierCounters: earlier } = evidence ?? {};
   return counters && earlier && counters.at - earlier.at >= MIN_SAMPLE_INTERVAL_MS
     ? replicationBytesPerSecond(earlier, counters)
-    : (counters?.currentRate ?? Number.NaN);
+    : (counters?.currentBytesPerSecond ?? Number.NaN);
 }
 
 export const tooFewGoodReplicasRule = defineRule({
@@ -308,18 +308,18 @@ export const unlimitedMemoryRule = defineRule({
   find: ({ nodes }) => {
     const nodesWithoutLimit = nodes.flatMap((node) => {
       const { counters, container } = node.evidence ?? {};
-      if (node.answer.kind !== 'data' || !counters || !container) return [];
-      const { maxMemory, usedMemory } = node.answer.server;
+      if (node.pollResult.kind !== 'data' || !counters || !container) return [];
+      const { maxMemory, usedMemory } = node.pollResult.server;
       const hasLimit = maxMemory > 0 || container.memoryLimit > 0;
       if (hasLimit || usedMemory === undefined) return [];
-      return usedMemory < counters.machineMemory * LARGE_MEMORY_SHARE || counters.machineMemory === 0
+      return usedMemory < counters.systemMemoryBytes * LARGE_MEMORY_SHARE || counters.systemMemoryBytes === 0
         ? []
-        : [{ node, usedMemory, machine: counters.machineMemory }];
+        : [{ node, usedMemory, machine: counters.systemMemoryBytes }];
     });
     if (nodesWithoutLimit.length === 0) return [];
     const largeNodes = nodesWithoutLimit.map(({ node }) => node);
     return {
-      about: 'memory',
+      subjectKey: 'memory',
       what: text('Large nodes have no memory limit and share a host: {0}', joinNames(largeNodes)),
       why: text(
         'If one grows too large, the host runs out of memory, and its kernel kills one of the processes.',
@@ -341,7 +341,7 @@ export const writableReplicaRule = defineRule({
   optionalInputs: ['container'],
   summary: 'A replica accepts writes',
   severities: ['warning'],
-  repairs: ['makeReadOnly'],
+  repairKinds: ['makeReadOnly'],
   find: (snapshot) =>
     matchDeliberateSeparately(
       replicasIn(snapshot).flatMap(({ node, replication }) => (replication.readOnly ? [] : node)),

@@ -1,6 +1,6 @@
-import { hasDownFlag } from '../../../core/model/answers/peer-reports';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { ForeignSentinel } from '../../../core/model/observed/evidence/sentinel';
+import { hasDownFlag } from '../../../core/model/poll-results/peer-reports';
 import { inferredEvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -31,16 +31,16 @@ export function findForeignSentinels(
 ): ForeignSentinel[] {
   const [nodeView] = sentinelViewsOf(node);
   if (!nodeView || !hasLiveMaster(nodeView)) return [];
-  return otherNodes.flatMap(({ name, answer: otherAnswer }) => {
+  return otherNodes.flatMap(({ name, pollResult: otherPollResult }) => {
     if (
-      otherAnswer.kind !== 'sentinel' ||
-      otherAnswer.views.some(({ masterRunId }) => masterRunId === nodeView.masterRunId)
+      otherPollResult.kind !== 'sentinel' ||
+      otherPollResult.masterViews.some(({ masterRunId }) => masterRunId === nodeView.masterRunId)
     )
       return [];
     const isPeer = nodeView.otherSentinels.some(
-      ({ runId, flags }) => runId === otherAnswer.myId && !hasDownFlag(flags),
+      ({ runId, flags }) => runId === otherPollResult.myId && !hasDownFlag(flags),
     );
-    return otherAnswer.views.filter(hasLiveMaster).flatMap((view): ForeignSentinel[] => {
+    return otherPollResult.masterViews.filter(hasLiveMaster).flatMap((view): ForeignSentinel[] => {
       // Around a failover, each side lists the other's master as a replica.
       const isSameGroup = [nodeView, view].some(({ replicas }) =>
         replicas.some(({ runId }) => runId === nodeView.masterRunId || runId === view.masterRunId),
@@ -68,7 +68,7 @@ function foreignSentinelsInTopology(
   );
   if (groups.length < 2) return [];
   const replicationIds = mastersIn(snapshot).flatMap(({ replication }) =>
-    [replication.replicationId, replication.former?.id ?? []].flat(),
+    [replication.replicationId, replication.formerHistory?.id ?? []].flat(),
   );
   // Masters that share a history were one group until a failover.
   if (new Set(replicationIds).size < replicationIds.length) return [];
@@ -83,7 +83,7 @@ export const mixedSentinelGroupsRule = defineRule({
   summary: 'Two separate Sentinel setups are connected by mistake',
   severities: ['error'],
   reportAfterMs: 10_000,
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: (snapshot) => {
     const mixedSentinels = monitoringSentinelsIn(snapshot)
       .map((sentinel) => ({
@@ -99,7 +99,7 @@ export const mixedSentinelGroupsRule = defineRule({
     const { node, view, foreign } = first;
     const replica = foreign.find(({ sharedReplica }) => sharedReplica)?.sharedReplica;
     return {
-      about: 'sentinels',
+      subjectKey: 'sentinels',
       what: text(
         'Two groups of sentinels are mixed: {0} monitor another master',
         joinFirstThreeNames(foreign),
@@ -123,7 +123,7 @@ export const mixedSentinelGroupsRule = defineRule({
         sentinelResetCommand(view.masterName).join(' '),
       ),
       // Their repairs would decide for one master, and overwrite the other's data.
-      explains: [
+      symptoms: [
         'masters-differ',
         'names-differ',
         'two-masters',

@@ -15,10 +15,10 @@ export const unwritableSentinelFileRule = defineRule({
   optionalInputs: ['log'],
   summary: 'A sentinel cannot save its configuration, for example because the file itself is mounted',
   severities: ['error', 'info'],
-  repairs: ['moveSentinelFile'],
+  repairKinds: ['moveSentinelFile'],
   find: ({ nodes }) => {
     const blockedSentinels = nodes.flatMap((node) => {
-      const path = node.evidence?.file?.path;
+      const path = node.evidence?.sentinelConfigFile?.path;
       const mount = path === undefined ? undefined : mountBlockingRewrite(node, path);
       return path !== undefined && mount ? [{ node, path, mount }] : [];
     });
@@ -40,7 +40,7 @@ export const unwritableSentinelFileRule = defineRule({
         ),
       ),
       remedy: { kind: 'moveSentinelFile', sentinels: nodeIdsOf(sentinels), path: first.path },
-      explains: symptomsOfExit(
+      symptoms: symptomsOfExit(
         sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable')),
       ),
     };
@@ -51,7 +51,7 @@ export const unwritableSentinelFileRule = defineRule({
 function matchFailedSaves(nodes: readonly NodeSnapshot[]): RuleMatchDraft | [] {
   const failures = nodes.flatMap((node) => {
     const line =
-      node.answer.kind === 'sentinel' ? findConfigSaveErrorLine(node.evidence?.log ?? []) : undefined;
+      node.pollResult.kind === 'sentinel' ? findConfigSaveErrorLine(node.evidence?.log ?? []) : undefined;
     return line === undefined ? [] : { node, line };
   });
   if (failures.length === 0) return [];

@@ -1,6 +1,6 @@
-import { hasDownFlag } from '../../../core/model/answers/peer-reports';
-import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { isMasterAccordingToPeers } from '../../../core/model/cluster-facts';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { hasDownFlag } from '../../../core/model/poll-results/peer-reports';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
 import {
   inferredEvidenceLine,
@@ -51,7 +51,7 @@ import {
   monitoredMasterEvidenceLine,
   monitoringSentinelsIn,
 } from './sentinel-views';
-import { matchRunningButUnreached, type SentinelPeerList } from './silent-peers';
+import { matchRunningButUnreached, type SentinelPeerList } from './unresponsive-peers';
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
 
@@ -59,7 +59,7 @@ import { matchRunningButUnreached, type SentinelPeerList } from './silent-peers'
  * Whether a node fails to reach a peer. A log keeps its old entries, so a failed lookup counts only while this holds.
  */
 export function hasUnreachablePeer(node: NodeSnapshot): boolean {
-  if (node.answer.kind === 'unreachable') return node.answer.reason === 'timeout';
+  if (node.pollResult.kind === 'unreachable') return node.pollResult.reason === 'timeout';
   return unreachedHosts(node).length > 0;
 }
 
@@ -74,7 +74,7 @@ export const unresolvedHostnameRule = defineRule({
   optionalInputs: ['container'],
   summary: 'Nodes cannot resolve the host name of another node',
   severities: ['error', 'warning'],
-  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
+  repairKinds: ['startNodes', 'unpauseNodes', 'joinNetwork'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const failures = snapshot.nodes
@@ -87,7 +87,8 @@ export const unresolvedHostnameRule = defineRule({
       const nodes = nameFailures.map(({ node }) => node);
       const nodesWithName = snapshot.nodes.filter((node) => isNodeHostname(node, name));
       const isResolvableAgain = nodesWithName.some(
-        (node) => 'server' in node.answer && nodes.every((reporter) => !nodesShareNoNetwork(reporter, node)),
+        (node) =>
+          'server' in node.pollResult && nodes.every((reporter) => !nodesShareNoNetwork(reporter, node)),
       );
       const stillCannotReach = (node: NodeSnapshot): boolean => unreachedHosts(node).includes(name);
       // A pod that answers us need not have this name in the cluster's DNS.
@@ -100,9 +101,11 @@ export const unresolvedHostnameRule = defineRule({
       // `stale-sentinels` and `stale-replicas` report a pod that was scaled away.
       const isMaster = monitoringSentinelsIn(snapshot).some(({ view }) => view.masterIp === name);
       if (isInPods && nodesWithName.length === 0 && !isMaster && nodes.every(stillCannotReach)) return [];
-      const isAnyNodeBlocked = nodes.some(({ answer }) => answer.kind !== 'sentinel' || answer.tilt);
+      const isAnyNodeBlocked = nodes.some(
+        ({ pollResult }) => pollResult.kind !== 'sentinel' || pollResult.isInTilt,
+      );
       return {
-        about: name,
+        subjectKey: name,
         severity: isAnyNodeBlocked ? 'error' : 'warning',
         what: text('{0} cannot resolve the host name “{1}”', joinFirstThreeNames(nodes), name),
         why: isInPods
@@ -120,8 +123,8 @@ export const unresolvedHostnameRule = defineRule({
             ? (hint ??
               text('Check the spelling, and that the headless Service has “publishNotReadyAddresses: true”.'))
             : UNRESOLVED_NAME_EXPLANATION.advice),
-        explains: [
-          { rules: ['tilt'], on: nodeIdsOf(nodes) },
+        symptoms: [
+          { rules: ['tilt'], onlyOnNodeIds: nodeIdsOf(nodes) },
           isAnyNodeBlocked && ['no-master', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
         ],
       };
@@ -136,7 +139,7 @@ function linkIfDown(
   snapshot: TopologySnapshot,
 ): DownNodeLink[] {
   const { from, to } = link;
-  const id = to.answer.kind === 'sentinel' ? to.answer.myId : runIdOf(to);
+  const id = to.pollResult.kind === 'sentinel' ? to.pollResult.myId : runIdOf(to);
   const isTarget = ({ ip, port, runId }: SentinelEntry): boolean =>
     id ? runId === id : isNodeAtAddress(to, ip, port);
   if (entries.some((one) => isTarget(one) && !hasDownFlag(one.flags))) return [];
@@ -154,17 +157,17 @@ function linkIfDown(
   const line = entry
     ? quotedEvidenceLine(from, `${entry.ip}:${entry.port} ${entry.flags.join(',')}`)
     : inferredEvidenceLine(from, `does not list ${to.name}`);
-  return [{ ...link, dialed: entry && { host: entry.ip, port: entry.port }, line }];
+  return [{ ...link, dialedAddress: entry && { host: entry.ip, port: entry.port }, evidenceLine: line }];
 }
 
 function downLinksOf(
-  { node: from, view, answer, monitored }: MonitoringSentinel,
+  { node: from, view, pollResult, monitoredNode: monitored }: MonitoringSentinel,
   snapshot: TopologySnapshot,
 ): DownNodeLink[] {
   const { masterIp: ip, masterPort: port, flags } = view;
   const links = snapshot.nodes.flatMap((to): DownNodeLink[] => {
     if (to === from) return [];
-    if (to.intended === 'sentinel')
+    if (to.intendedRole === 'sentinel')
       return linkIfDown({ kind: 'voting', from, to }, view.otherSentinels, snapshot);
     const link = { kind: 'monitoring', from, to } as const;
     if (to !== monitored)
@@ -174,8 +177,8 @@ function downLinksOf(
       : linkIfDown(link, [{ ip, port, flags, runId: runIdOf(to) ?? '' }], snapshot);
   });
   // In TILT mode, a sentinel does not update its flags. One that has not heard of another is `sentinels-apart`.
-  const isEvident = ({ kind, dialed }: NodeLink): boolean =>
-    !answer.tilt && (kind !== 'voting' || dialed !== undefined);
+  const isEvident = ({ kind, dialedAddress: dialed }: NodeLink): boolean =>
+    !pollResult.isInTilt && (kind !== 'voting' || dialed !== undefined);
   return links.filter(
     (link) => isServerProcessUp(link.to) && (isEvident(link) || findLinkMismatch(link, snapshot)),
   );
@@ -188,16 +191,16 @@ function isPromotionCandidate(
   snapshot: TopologySnapshot,
 ): boolean {
   if (!masterRunId || node.evidence?.settings?.['replica-announced'] === 'no') return false;
-  if (node.answer.kind !== 'data') return true;
-  const replication = node.answer.replication;
+  if (node.pollResult.kind !== 'data') return true;
+  const replication = node.pollResult.replication;
   const master = masterOf(node, snapshot);
   // A master on another machine cannot tell us its id.
-  const followsMonitoredMaster = isMasterReportedByPeer(master, snapshot)
+  const followsMonitoredMaster = isMasterAccordingToPeers(master, snapshot)
     ? master === findNodeAt(snapshot, masterIp, masterPort)
     : runIdOf(master) === masterRunId;
   return (
     replication.role === 'replica' &&
-    replication.link === 'up' &&
+    replication.linkStatus === 'up' &&
     replication.priority !== 0 &&
     followsMonitoredMaster
   );
@@ -211,8 +214,11 @@ const unreachedBySentinels = oncePerSnapshot((snapshot): readonly UnreachedNode[
 );
 
 /** The role that a node has for the sentinels that do not reach it. */
-function roleOf({ to }: UnreachedNode, snapshot: TopologySnapshot): 'sentinel' | 'master' | 'replica' {
-  if (to.intended === 'sentinel') return 'sentinel';
+function roleOf(
+  { target: to }: UnreachedNode,
+  snapshot: TopologySnapshot,
+): 'sentinel' | 'master' | 'replica' {
+  if (to.intendedRole === 'sentinel') return 'sentinel';
   const isMonitored = monitoringSentinelsIn(snapshot).some(({ view }) =>
     isNodeAtAddress(to, view.masterIp, view.masterPort),
   );
@@ -230,21 +236,21 @@ const SYMPTOMS_BY_ROLE: Readonly<Record<ReturnType<typeof roleOf>, readonly (Sym
 function matchUnreached(snapshot: TopologySnapshot, peerList: SentinelPeerList, why: Text): RuleMatchDraft[] {
   const unreachedNodeReports = unreachedBySentinels(snapshot);
   const localMatches = unreachedNodeReports.flatMap((unreachedNode): Omit<RuleMatchDraft, 'why'> | [] => {
-    const { mismatch, links } = unreachedNode;
+    const { mismatch, downLinks: links } = unreachedNode;
     const role = roleOf(unreachedNode, snapshot);
     if ((role === 'replica') !== (peerList === 'replicas')) return [];
     return {
       ...describeUnreachedNode(unreachedNode),
       remedy: mismatch?.remedy ?? adviseOnUnexplainedLink(links[0]),
-      isLasting: isLinkBlockedBySettings(links[0], snapshot),
+      isPermanent: isLinkBlockedBySettings(links[0], snapshot),
       // This does not explain a quorum above the number of running sentinels, which stays too large when they all reach
       // each other.
-      explains: [
+      symptoms: [
         role !== 'replica' && ['no-quorum', 'sentinels-apart'],
         mismatch && SYMPTOMS_BY_ROLE[role],
         mismatch && {
           rules: ['sentinel-cannot-reach', 'unreachable-replica'],
-          on: idsUnreachedForSameReason(mismatch, unreachedNodeReports),
+          onlyOnNodeIds: idsUnreachedForSameReason(mismatch, unreachedNodeReports),
         },
       ],
     };
@@ -259,9 +265,9 @@ export const sentinelCannotReachRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels cannot reach a master or another sentinel that is responding',
   severities: ['warning'],
-  repairs: ['joinNetwork'],
+  repairKinds: ['joinNetwork'],
   reportAfterMs: 15_000,
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: (snapshot) =>
     matchUnreached(
       snapshot,
@@ -275,10 +281,10 @@ export const unreachableReplicaRule = defineRule({
   optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels do not know a replica, or cannot reach it',
   severities: ['warning'],
-  repairs: ['joinNetwork'],
+  repairKinds: ['joinNetwork'],
   // Sentinels ask the master for its replicas every ten seconds.
   reportAfterMs: 20_000,
-  settleMs: 12_000,
+  waitToClearMs: 12_000,
   find: (snapshot) =>
     matchUnreached(
       snapshot,
@@ -288,24 +294,26 @@ export const unreachableReplicaRule = defineRule({
 });
 
 const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
-  node?.answer.kind === 'data' ? node.answer.server.runId : undefined;
+  node?.pollResult.kind === 'data' ? node.pollResult.server.runId : undefined;
 
 export const sentinelsMonitorReplicaRule = defineRule({
   id: 'monitors-replica',
   summary: 'All sentinels mistake a replica for the master',
   severities: ['error'],
-  repairs: ['monitorMaster'],
+  repairKinds: ['monitorMaster'],
   reportAfterMs: 15_000,
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: (snapshot) => {
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
-    const [monitoredNode, ...otherMonitored] = new Set(monitoringSentinels.map(({ monitored }) => monitored));
+    const [monitoredNode, ...otherMonitored] = new Set(
+      monitoringSentinels.map(({ monitoredNode: monitored }) => monitored),
+    );
     const master = soleMasterOf(snapshot);
     if (!master || !monitoredNode || otherMonitored.length > 0 || observedRole(monitoredNode) !== 'replica')
       return [];
     const sentinelIds = idsOfSentinels(monitoringSentinels);
     return {
-      about: monitoredNode.id,
+      subjectKey: monitoredNode.id,
       what: text(
         'The sentinels send clients to the replica {0}, but the master is {1}',
         monitoredNode.name,
@@ -322,7 +330,7 @@ export const sentinelsMonitorReplicaRule = defineRule({
         sentinels: sentinelIds,
         masterName: monitoringSentinels[0]?.view.masterName ?? '',
       },
-      explains: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER, 'two-addresses'],
+      symptoms: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER, 'two-addresses'],
     };
   },
 });

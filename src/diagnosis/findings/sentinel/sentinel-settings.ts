@@ -1,7 +1,7 @@
-import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { formatDuration } from '../../../core/model/format';
 import { joinNames } from '../../../core/model/node-names';
 import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence/sentinel';
+import { changedKubernetesSecretOf } from '../../../core/model/poll-results/refusals';
 import type { Repair } from '../../../core/model/rules/remedy';
 import { nodeIdsOf, quotedEvidenceLine, remedyForDownNodes } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
@@ -36,7 +36,7 @@ export const sentinelCannotLogInRule = defineRule({
   optionalInputs: ['acl', 'container'],
   summary: 'Sentinels cannot log in to the master',
   severities: ['error'],
-  repairs: ['setSentinelPassword'],
+  repairKinds: ['setSentinelPassword'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const refusedLogins = monitoringSentinelsIn(snapshot).flatMap(
@@ -70,7 +70,7 @@ function findRefusedLogin(
   const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
   for (const server of [...nodes.filter(isMaster), ...nodes.filter((node) => !isMaster(node))]) {
     const mismatch =
-      server.intended !== 'sentinel' &&
+      server.intendedRole !== 'sentinel' &&
       findLoginMismatch({ kind: 'monitoring', from: sentinel.node, to: server });
     if (mismatch) return { ...mismatch, sentinel, server };
   }
@@ -107,7 +107,7 @@ function matchRefusedLogins(
           masterName: first.sentinel.view.masterName,
         }
       : SAME_PASSWORD_ADVICE,
-    explains: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
+    symptoms: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
   };
 }
 
@@ -117,7 +117,7 @@ export const noPromotableReplicaRule = defineRule({
   requiredInputs: ['everyNode'],
   summary: 'No replica is allowed to become master',
   severities: ['warning'],
-  repairs: ['allowPromotion', 'repoint'],
+  repairKinds: ['allowPromotion', 'repoint'],
   reportAfterMs: 10_000,
   find: (snapshot) => {
     const sentinels = monitoringSentinelsIn(snapshot);
@@ -140,7 +140,7 @@ export const noPromotableReplicaRule = defineRule({
     const masters = new Set(disconnectedTooLong.flatMap(({ node }) => masterOf(node, snapshot) ?? []));
     const [master] = masters;
     return {
-      about: 'replicas',
+      subjectKey: 'replicas',
       what: text('No replica is allowed to become master'),
       why: text('If the master fails, the sentinels have no replica to promote.'),
       nodes: nodeIdsOf(nodes),
@@ -164,20 +164,20 @@ export const noQuorumRule = defineRule({
   optionalInputs: ['container', 'acl', 'config'],
   summary: 'Too few sentinels are available to agree on a failover',
   severities: ['error'],
-  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
+  repairKinds: ['startNodes', 'unpauseNodes', 'joinNetwork'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const withoutQuorum = monitoringSentinelsIn(snapshot).filter(
-      ({ view }) => view.quorumVerdict.startsWith('NOQUORUM') && !isQuorumTooLarge(view),
+      ({ view }) => view.ckquorumReply.startsWith('NOQUORUM') && !isQuorumTooLarge(view),
     );
     const [first] = withoutQuorum;
-    if (!first || snapshot.nodes.some(changedSecretOf)) return [];
+    if (!first || snapshot.nodes.some(changedKubernetesSecretOf)) return [];
     return {
-      about: 'sentinels',
+      subjectKey: 'sentinels',
       what: text('Too few sentinels are available to agree on a failover'),
       why: text('If the master fails now, no replica takes over.'),
       nodes: idsOfSentinels(withoutQuorum),
-      evidence: withoutQuorum.map(({ node, view }) => quotedEvidenceLine(node, view.quorumVerdict)),
+      evidence: withoutQuorum.map(({ node, view }) => quotedEvidenceLine(node, view.ckquorumReply)),
       remedy:
         remedyForDownNodes(sentinelNodes(snapshot)) ??
         text(
@@ -198,7 +198,7 @@ export const unusualSentinelTimeoutsRule = defineRule({
   optionalInputs: ['container'],
   summary: 'The sentinels’ timeouts are far too short or too long',
   severities: ['warning', 'info'],
-  repairs: ['setSentinelTimes'],
+  repairKinds: ['setSentinelTimes'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     const unusualTimeouts = sentinelsIn(snapshot).flatMap(({ node }) =>
@@ -224,7 +224,7 @@ export const unusualSentinelTimeoutsRule = defineRule({
       failoverTimeoutMs: 60_000,
     };
     return {
-      about: first.m.name,
+      subjectKey: first.m.name,
       what: first.what,
       why: text(
         'down-after-milliseconds determines how long an outage lasts. failover-timeout determines how long the sentinels wait before they retry a failed failover.',
@@ -240,12 +240,13 @@ export const unusualSentinelTimeoutsRule = defineRule({
       remedy: areTimeoutsFromSpec
         ? text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')
         : repair,
-      ...(areTimeoutsFromSpec && { withheld: repair }),
+      ...(areTimeoutsFromSpec && { repairOnRequest: repair }),
       // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
-      isChoice:
+      isDeliberateSetting:
         areTimeoutsFromSpec ||
-        (snapshot.origin === 'discovered' && !unusualTimeouts.some(({ node }) => node.evidence?.hold)),
-      explains: [{ rules: ['settings-differ'], on: unusualTimeouts.map((o) => o.node.id) }],
+        (snapshot.origin === 'discovered' &&
+          !unusualTimeouts.some(({ node }) => node.evidence?.promotionBlock)),
+      symptoms: [{ rules: ['settings-differ'], onlyOnNodeIds: unusualTimeouts.map((o) => o.node.id) }],
     };
   },
 });
@@ -281,7 +282,7 @@ export const quorumTooLargeRule = defineRule({
   optionalInputs: ['container'],
   summary: 'The quorum is larger than the number of sentinels',
   severities: ['error'],
-  repairs: ['setQuorum', 'startNodes', 'unpauseNodes', 'joinNetwork'],
+  repairKinds: ['setQuorum', 'startNodes', 'unpauseNodes', 'joinNetwork'],
   reportAfterMs: 5000,
   find: (snapshot) => {
     // Sentinels that are running but have not found each other are a different problem.
@@ -295,7 +296,7 @@ export const quorumTooLargeRule = defineRule({
     const allSentinels = sentinelNodes(snapshot);
     const specQuorum = sentinelSpecOf(snapshot)?.quorum;
     return {
-      about: 'sentinels',
+      subjectKey: 'sentinels',
       what:
         allSentinels.length > listedCount
           ? text(
@@ -328,8 +329,8 @@ export const sentinelInTiltRule = defineRule({
   optionalInputs: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
-  find: matchEachNodeOf(sentinelsIn, ({ node, answer }) => {
-    if (!answer.tilt) return undefined;
+  find: matchEachNodeOf(sentinelsIn, ({ node, pollResult }) => {
+    if (!pollResult.isInTilt) return undefined;
     return {
       what: text('{0} is in TILT mode', node.name),
       why: text(
@@ -361,7 +362,7 @@ export const tooFewSentinelsRule = defineRule({
     );
     if (monitoringSentinels.length === 0 || sentinelCount >= 3) return [];
     return {
-      about: 'sentinels',
+      subjectKey: 'sentinels',
       what:
         sentinelCount === 1
           ? text('There is only one sentinel; at least 3 are needed')

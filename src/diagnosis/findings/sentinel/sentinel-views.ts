@@ -23,12 +23,14 @@ import { adviseOnUnexplainedLink } from '../next-step';
 export interface MonitoringSentinel extends SentinelNode {
   readonly view: SentinelView;
   /** The node at the address that it has for the master. */
-  readonly monitored: NodeSnapshot | undefined;
+  readonly monitoredNode: NodeSnapshot | undefined;
 }
 
 export const monitoringSentinelsIn = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
-  sentinelsIn(snapshot).flatMap(({ node, answer, view }) =>
-    view ? { node, answer, view, monitored: findNodeAt(snapshot, view.masterIp, view.masterPort) } : [],
+  sentinelsIn(snapshot).flatMap(({ node, pollResult, view }) =>
+    view
+      ? { node, pollResult, view, monitoredNode: findNodeAt(snapshot, view.masterIp, view.masterPort) }
+      : [],
   );
 
 export const masterAddressOf = ({ masterIp, masterPort }: SentinelView): string =>
@@ -37,9 +39,9 @@ export const masterAddressOf = ({ masterIp, masterPort }: SentinelView): string 
 /** What a sentinel's configuration says about this topology's master. It may monitor others as well. */
 export const monitoredMasterConfigsOf = ({
   evidence,
-  monitors,
+  monitoredMasterNames: monitors,
 }: NodeSnapshot): readonly MonitoredMasterEvidence[] | undefined =>
-  evidence?.monitored?.filter(({ name }) => monitors?.includes(name) ?? true);
+  evidence?.monitoredMasters?.filter(({ name }) => monitors?.includes(name) ?? true);
 
 export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly string[] =>
   sentinels.map((s) => s.node.id);
@@ -59,7 +61,7 @@ export const sentinelLinkToMaster = ({ node, view }: MonitoringSentinel, to: Nod
   kind: 'monitoring',
   from: node,
   to,
-  dialed: { host: view.masterIp, port: view.masterPort },
+  dialedAddress: { host: view.masterIp, port: view.masterPort },
 });
 
 /** Number of sentinels that this one knows, itself included. */
@@ -85,26 +87,30 @@ export const failoverOfLiveMasterRule = defineRule({
   severities: ['error'],
   reportAfterMs: 20_000,
   find: (snapshot) => {
-    const failingOverSentinels = monitoringSentinelsIn(snapshot).filter(({ view, monitored }) => {
-      const wantsFailover = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
-      // By then, a replica has been promoted, and the failover ends by itself.
-      const isPromoted = view.failoverState === 'reconf_slaves';
-      return wantsFailover && !isPromoted && monitored !== undefined && observedRole(monitored) === 'master';
-    });
+    const failingOverSentinels = monitoringSentinelsIn(snapshot).filter(
+      ({ view, monitoredNode: monitored }) => {
+        const wantsFailover = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
+        // By then, a replica has been promoted, and the failover ends by itself.
+        const isPromoted = view.failoverState === 'reconf_slaves';
+        return (
+          wantsFailover && !isPromoted && monitored !== undefined && observedRole(monitored) === 'master'
+        );
+      },
+    );
     const [first] = failingOverSentinels;
-    const master = first?.monitored;
+    const master = first?.monitoredNode;
     if (!first || !master) return [];
     const link = sentinelLinkToMaster(first, master);
     const mismatch = findLinkMismatch(link, snapshot);
     const suspendedSentinel = failingOverSentinels.find(
-      ({ answer, view }) =>
-        answer.tilt &&
+      ({ pollResult, view }) =>
+        pollResult.isInTilt &&
         view.failoverState !== undefined &&
-        master.answer.kind === 'data' &&
-        view.masterRunId === master.answer.server.runId,
+        master.pollResult.kind === 'data' &&
+        view.masterRunId === master.pollResult.server.runId,
     );
     return {
-      about: masterAddressOf(first.view),
+      subjectKey: masterAddressOf(first.view),
       what: text(
         'Sentinels keep trying to replace a master that is responding: {0}',
         masterAddressOf(first.view),
@@ -121,7 +127,7 @@ export const failoverOfLiveMasterRule = defineRule({
         : suspendedSentinel
           ? adviseOnSuspendedFailover(suspendedSentinel)
           : adviseOnUnexplainedLink(link),
-      explains: ['sentinel-cannot-reach', 'unreachable-replica'],
+      symptoms: ['sentinel-cannot-reach', 'unreachable-replica'],
     };
   },
 });
@@ -131,10 +137,10 @@ export const idleSentinelRule = defineRule({
   id: 'idle-sentinel',
   summary: 'A sentinel does not monitor any master',
   severities: ['error'],
-  repairs: ['monitorMaster'],
+  repairKinds: ['monitorMaster'],
   reportAfterMs: 10_000,
-  find: matchEachNodeOf(sentinelsIn, ({ node, answer }, snapshot) => {
-    if ((node.evidence?.monitored ?? answer.views).length > 0) return undefined;
+  find: matchEachNodeOf(sentinelsIn, ({ node, pollResult }, snapshot) => {
+    if ((node.evidence?.monitoredMasters ?? pollResult.masterViews).length > 0) return undefined;
     const [referenceSentinel] = monitoringSentinelsIn(snapshot);
     return {
       what: text('{0} does not monitor any master', node.name),
@@ -151,11 +157,11 @@ export const sentinelsDisagreeOnMasterRule = defineRule({
   id: 'masters-differ',
   summary: 'Sentinels disagree about the master',
   severities: ['error'],
-  repairs: ['monitorMaster'],
+  repairKinds: ['monitorMaster'],
   // Sentinels learn of a failover from each other's hello messages, sent every two seconds, and stick to an old master
   // for ten.
   reportAfterMs: 15_000,
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: (snapshot) => {
     // The leader of a failover lists the old master until all replicas follow, but gives clients the new one.
     const monitoringSentinels = monitoringSentinelsIn(snapshot).filter(
@@ -164,7 +170,7 @@ export const sentinelsDisagreeOnMasterRule = defineRule({
     // One sentinel may know a master by its name, and another by its address.
     const groupsByMaster = groupBy(
       monitoringSentinels,
-      ({ view, monitored }) => monitored ?? masterAddressOf(view),
+      ({ view, monitoredNode: monitored }) => monitored ?? masterAddressOf(view),
     );
     const groups = new Map(groupsByMaster.map((group) => [masterAddressOf(group[0].view), group]));
     if (groups.size < 2) return [];
@@ -172,7 +178,7 @@ export const sentinelsDisagreeOnMasterRule = defineRule({
     const nodes = dissentingSentinels.map((o) => o.node);
     const masterName = monitoringSentinels[0]?.view.masterName ?? '';
     return {
-      about: [...groups.keys()].sort().join(' '),
+      subjectKey: [...groups.keys()].sort().join(' '),
       what: text('Sentinels disagree about the master: {0}', [...groups.keys()].join(', ')),
       why: text(
         'Clients are sent to different masters, and each group of sentinels may fail over independently.',
@@ -183,9 +189,9 @@ export const sentinelsDisagreeOnMasterRule = defineRule({
         mastersIn(snapshot).length === 1 && nodes.length > 0
           ? { kind: 'monitorMaster', sentinels: idsOfSentinels(dissentingSentinels), masterName }
           : text('First decide which node should be master. Sentinels that disagree: {0}', joinNames(nodes)),
-      explains: [
+      symptoms: [
         SYMPTOMS_OF_MISSING_SENTINELS,
-        { rules: ['settings-differ'], on: idsOfSentinels(dissentingSentinels) },
+        { rules: ['settings-differ'], onlyOnNodeIds: idsOfSentinels(dissentingSentinels) },
       ],
     };
   },
@@ -197,7 +203,7 @@ function findDissentingSentinels(
   groups: readonly MonitoringSentinel[][],
 ): MonitoringSentinel[] {
   const master = onlyMaster(snapshot);
-  if (master) return groups.flat().filter(({ monitored }) => monitored !== master);
+  if (master) return groups.flat().filter(({ monitoredNode: monitored }) => monitored !== master);
   const [, ...minorities] = groups.toSorted((a, b) => b.length - a.length);
   return minorities.flat();
 }
@@ -209,13 +215,13 @@ export const masterNamesDifferRule = defineRule({
   severities: ['error'],
   reportAfterMs: 5000,
   find: (snapshot) => {
-    const namesBySentinel = sentinelsIn(snapshot).map(({ node, answer }) => ({
+    const namesBySentinel = sentinelsIn(snapshot).map(({ node, pollResult }) => ({
       node,
       names: (
-        monitoredMasterConfigsOf(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)
+        monitoredMasterConfigsOf(node)?.map((m) => m.name) ?? pollResult.masterViews.map((v) => v.masterName)
       ).sort(),
     }));
-    const { manual } = snapshot;
+    const { manualMode: manual } = snapshot;
     if (manual)
       return namesBySentinel.flatMap(({ node, names }) => matchMistypedNames(node, names, manual.masterName));
     const nameLists = new Set(
@@ -223,7 +229,7 @@ export const masterNamesDifferRule = defineRule({
     );
     if (nameLists.size < 2) return [];
     return {
-      about: [...nameLists].sort().join(' | '),
+      subjectKey: [...nameLists].sort().join(' | '),
       what: text('Sentinels use different master names: {0}', [...nameLists].join(' | ')),
       why: text(
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
@@ -233,7 +239,7 @@ export const masterNamesDifferRule = defineRule({
         inferredEvidenceLine(node, `monitors ${names.join(', ') || '-'}`),
       ),
       remedy: text('Choose one name, and use it on every sentinel.'),
-      explains: [SYMPTOMS_OF_MISSING_SENTINELS],
+      symptoms: [SYMPTOMS_OF_MISSING_SENTINELS],
     };
   },
 });
@@ -247,7 +253,7 @@ const matchMistypedNames = (
   names
     .filter((name) => name !== rightName)
     .map((name) => ({
-      about: `${node.id}/${name}`,
+      subjectKey: `${node.id}/${name}`,
       what: text('{0} monitors the master under the name “{1}” instead of “{2}”', node.name, name, rightName),
       why: text(
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
@@ -259,7 +265,7 @@ const matchMistypedNames = (
         name,
         rightName,
       ),
-      explains: [SYMPTOMS_OF_MISSING_SENTINELS],
+      symptoms: [SYMPTOMS_OF_MISSING_SENTINELS],
     }));
 
 /**
@@ -275,7 +281,7 @@ export const twoMasterAddressesRule = defineRule({
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
     const sentinelAddresses = new Set(monitoringSentinels.map(({ view }) => masterAddressOf(view)));
     const [address] = sentinelAddresses;
-    const linkedReplicas = replicasIn(snapshot).filter(({ replication }) => replication.link === 'up');
+    const linkedReplicas = replicasIn(snapshot).filter(({ replication }) => replication.linkStatus === 'up');
     // A name may well stand for the address that the others use.
     const hosts = [
       ...monitoringSentinels.map((o) => o.view.masterIp),
@@ -296,7 +302,7 @@ export const twoMasterAddressesRule = defineRule({
     if (!first || replicasUsingOtherAddress.length < linkedReplicas.length || isAddressOfOtherNode) return [];
     const addressOfReplicas = `${first.replication.masterHost}:${first.replication.masterPort}`;
     return {
-      about: `${address} ${addressOfReplicas}`,
+      subjectKey: `${address} ${addressOfReplicas}`,
       what: text(
         'Sentinels reach the master at {0}, but the replicas reach it at {1}',
         address,
@@ -328,29 +334,29 @@ export const settingForUnmonitoredMasterRule = defineRule({
   optionalInputs: ['log'],
   summary: 'A sentinel has settings for a master that it does not monitor',
   severities: ['error', 'warning'],
-  repairs: ['moveSentinelFile'],
+  repairKinds: ['moveSentinelFile'],
   find: matchEachNode((node, { nodes }) => {
-    const file = node.evidence?.file;
-    const straySettings = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
+    const file = node.evidence?.sentinelConfigFile;
+    const straySettings = file?.settings.filter(({ name }) => !file.masterNames.includes(name)) ?? [];
     const [first] = straySettings;
     if (!file || !first) return undefined;
     return {
-      severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
+      severity: node.pollResult.kind === 'sentinel' ? 'warning' : 'error',
       what: text(
         '{0} has a setting for the master name “{1}”, but monitors {2}',
         node.name,
         first.name,
-        file.monitors.join(', ') || '–',
+        file.masterNames.join(', ') || '–',
       ),
       why: text('The setting has no effect, and most versions refuse to start with such a file.'),
       evidence: straySettings.map(({ setting, name }) =>
         quotedEvidenceLine(node, `sentinel ${setting} ${name} …`),
       ),
       remedy:
-        file.monitors.length === 1
+        file.masterNames.length === 1
           ? { kind: 'moveSentinelFile', sentinels: [node.id], path: file.path }
           : text('Correct the master name in {0}, then start the sentinel again.', file.path),
-      explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
+      symptoms: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
         ? symptomsOfExit(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
         : [],
     };

@@ -4,7 +4,7 @@ import { type EvidenceLine, quotedEvidenceLine } from '../../../core/model/rules
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { recentRefusalLines } from '../../recent-refusals';
+import { recentRefusalEvidenceLines } from '../../recent-refusals';
 import { adviseNextStep, adviseRunningCommand, redisCliLineFor, showLogCommandLine } from '../next-step';
 import { type MonitoringSentinel, masterFlagsEvidenceLine, monitoringSentinelsIn } from './sentinel-views';
 
@@ -26,7 +26,7 @@ export function stalledFailoverEvidence(snapshot: TopologySnapshot): EvidenceLin
         ...(lastFailoverEntry?.message.startsWith('-')
           ? [quotedEvidenceLine(node, lastFailoverEntry.message)]
           : []),
-        ...recentRefusalLines(node),
+        ...recentRefusalEvidenceLines(node),
       ];
     });
 }
@@ -57,8 +57,10 @@ export function adviseOnStalledFailover(snapshot: TopologySnapshot): Text {
   const { node, view } = first;
   // A sentinel that runs but has not answered may be the one in TILT mode, which also leaves its flags outdated.
   const isNoneInTilt = snapshot.nodes.every(
-    ({ intended, answer }) =>
-      intended !== 'sentinel' || answer.kind === 'notRunning' || (answer.kind === 'sentinel' && !answer.tilt),
+    ({ intendedRole: intended, pollResult }) =>
+      intended !== 'sentinel' ||
+      pollResult.kind === 'notRunning' ||
+      (pollResult.kind === 'sentinel' && !pollResult.isInTilt),
   );
   const areReplicasReached = sentinels.every(
     ({ view: { replicas } }) =>
@@ -71,7 +73,7 @@ export function adviseOnStalledFailover(snapshot: TopologySnapshot): Text {
       : redisCliLineFor(node, 'SENTINEL', 'SENTINELS', view.masterName);
   return adviseNextStep(
     [
-      sentinels.every(({ view }) => view.quorumVerdict.startsWith('OK')) && text('too few sentinels'),
+      sentinels.every(({ view }) => view.ckquorumReply.startsWith('OK')) && text('too few sentinels'),
       isNoneInTilt && text('TILT mode'),
       isNoneInTilt && areReplicasReached && text('unreachable replicas'),
     ],

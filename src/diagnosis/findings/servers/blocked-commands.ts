@@ -14,7 +14,7 @@ import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
-import { aclRefusalLine, recentAclRefusals } from '../../recent-refusals';
+import { aclRefusalEvidenceLine, recentAclRefusals } from '../../recent-refusals';
 import { withRestartAdvice } from '../../restart-advice';
 import { defineRule, evidenceOfFirstFew, matchNodesWhere, type RuleMatchDraft } from '../define-rule';
 import { possibleReplicationLinks } from '../possible-links';
@@ -46,10 +46,10 @@ const isVoteCommand = (command: string): boolean => command === SENTINEL_PEER_CO
 
 /** The users as which a sentinel may be logged in to a node; empty if that is unknown. */
 export function sentinelUsersOn(target: NodeSnapshot, { node, view }: MonitoringSentinel): readonly string[] {
-  const file = node.evidence?.file;
+  const file = node.evidence?.sentinelConfigFile;
   if (file) {
     const login =
-      target.intended === 'sentinel'
+      target.intendedRole === 'sentinel'
         ? file.peerLogin
         : file.logins.find(({ name }) => name === view.masterName);
     return [login?.user ?? 'default'];
@@ -66,12 +66,12 @@ export function sentinelUsersOn(target: NodeSnapshot, { node, view }: Monitoring
 /** The commands that a sentinel sends to a node under their usual names. */
 export function sentinelCommandsSentTo(
   target: NodeSnapshot,
-  { node, answer }: MonitoringSentinel,
+  { node, pollResult }: MonitoringSentinel,
 ): readonly string[] {
-  if (target.intended === 'sentinel') return SENTINEL_PEER_COMMANDS;
-  const renamedCommands = node.evidence?.file?.renamed ?? [];
+  if (target.intendedRole === 'sentinel') return SENTINEL_PEER_COMMANDS;
+  const renamedCommands = node.evidence?.sentinelConfigFile?.renamedCommands ?? [];
   // This release starts every change of role with FAILOVER ABORT (valkey-io/valkey#2779).
-  const sendsFailoverAbort = answer.server.product === 'valkey' && answer.server.version === '9.0.0';
+  const sendsFailoverAbort = pollResult.server.product === 'valkey' && pollResult.server.version === '9.0.0';
   return [...SENTINEL_TO_DATA_NODE_COMMANDS, ...(sendsFailoverAbort ? ['failover'] : [])].filter(
     (command) => !renamedCommands.includes(command.split('|')[0] ?? ''),
   );
@@ -85,7 +85,7 @@ function blockedForSentinels(snapshot: TopologySnapshot): BlockedCommand[] {
         const commands = sentinelCommandsSentTo(target, sentinel);
         return [
           // Only its file shows whether a sentinel has been told the new names.
-          ...(sentinel.node.evidence?.file ? missingCommandsOn(target, commands) : []),
+          ...(sentinel.node.evidence?.sentinelConfigFile ? missingCommandsOn(target, commands) : []),
           ...sentinelUsersOn(target, sentinel).flatMap((user) => deniedCommandsOn(target, commands, user)),
         ];
       }),
@@ -129,8 +129,8 @@ function matchNeedlessRenames(snapshot: TopologySnapshot): RuleMatchDraft | [] {
     SENTINEL_TO_DATA_NODE_COMMANDS.flatMap((command) => {
       const [name = ''] = command.split('|');
       const server =
-        node.evidence?.file?.renamed?.includes(name) &&
-        node.evidence.file.monitors.length === 1 &&
+        node.evidence?.sentinelConfigFile?.renamedCommands?.includes(name) &&
+        node.evidence.sentinelConfigFile.masterNames.length === 1 &&
         snapshot.nodes.find(
           ({ evidence }) => evidence?.deniedCommands && evidence.missingCommands?.includes(command) === false,
         );
@@ -141,7 +141,7 @@ function matchNeedlessRenames(snapshot: TopologySnapshot): RuleMatchDraft | [] {
   if (!first) return [];
   const nodes = [...new Set(renames.map(({ node }) => node))];
   return {
-    about: 'sentinels',
+    subjectKey: 'sentinels',
     what: text(
       'The command {0} is renamed in the configuration of {1}, but not on {2}',
       first.name,
@@ -178,7 +178,7 @@ function matchBlockedCommands(
     ...(usesChannel ? ['&__sentinel__:hello'] : []),
   ];
   return {
-    about,
+    subjectKey: about,
     what:
       about === 'renamed'
         ? text(
@@ -207,7 +207,7 @@ function matchBlockedCommands(
           node,
           about === 'renamed' ? `does not know ${nodeCommands}` : `user ${users} may not run ${nodeCommands}`,
         ),
-        ...(loggedRefusal ? [aclRefusalLine(node, loggedRefusal)] : []),
+        ...(loggedRefusal ? [aclRefusalEvidenceLine(node, loggedRefusal)] : []),
       ];
     }),
     remedy:
@@ -215,10 +215,10 @@ function matchBlockedCommands(
         ? text(
             'Remove the rename-command lines for these commands (REDIS_DISABLE_COMMANDS in Bitnami’s images), or tell the sentinels the new names.',
           )
-        : nodes.every(({ intended }) => intended === 'sentinel')
+        : nodes.every(({ intendedRole: intended }) => intended === 'sentinel')
           ? text('Give {0} these permissions on every sentinel: {1}', users, aclRules.join(' '))
           : text('Give {0} these permissions on every node: {1}', users, aclRules.join(' ')),
-    explains: [
+    symptoms: [
       keepsMasterDown &&
         commands.some((command) => isVoteCommand(command) || command === 'slaveof') &&
         'no-master',
@@ -229,7 +229,8 @@ function matchBlockedCommands(
   };
 }
 
-const errorReplyOf = ({ answer }: NodeSnapshot): string => ('cause' in answer && answer.cause?.trim()) || '';
+const errorReplyOf = ({ pollResult }: NodeSnapshot): string =>
+  ('cause' in pollResult && pollResult.cause?.trim()) || '';
 
 export const hasRenamedSentinelCommand = (node: NodeSnapshot): boolean =>
   /unknown command .?sentinel\b/i.test(errorReplyOf(node));
@@ -239,7 +240,7 @@ export const sentinelCommandRenamedRule = defineRule({
   summary: 'Sentinels do not know the command SENTINEL',
   severities: ['error'],
   find: matchNodesWhere(hasRenamedSentinelCommand, (affectedSentinels) => ({
-    about: 'sentinels',
+    subjectKey: 'sentinels',
     what: text('The command SENTINEL is renamed or disabled on {0}', joinFirstThreeNames(affectedSentinels)),
     why: text(
       'Clients need this command to look up the master, and sentinels need it to ask each other for votes.',

@@ -113,6 +113,6 @@ export function repairAofInPodRemedy(
       : text(
           'Mend the file from a second pod on the same volume. These commands first copy it to the current folder, because the repair discards everything after the damage.',
         ),
-    commands: [steps.join(' &&\n')],
+    shellCommands: [steps.join(' &&\n')],
   };
 }

@@ -32,7 +32,7 @@ const shardSetting = (
 });
 
 const clusterSetting = (name: SettingName): SharedSetting => ({
-  ...shardSetting(name, ({ answer }) => answer.kind === 'data' && answer.cluster !== undefined),
+  ...shardSetting(name, ({ pollResult }) => pollResult.kind === 'data' && pollResult.cluster !== undefined),
   scope: 'all',
   why: text('Each node uses its own value, so the nodes react differently to the same failure.'),
 });
@@ -47,7 +47,7 @@ const sentinelSetting = (name: string, read: SharedSetting['read']): SharedSetti
 const SHARED_SETTINGS: readonly SharedSetting[] = [
   {
     ...shardSetting('maxmemory'),
-    read: ({ answer }) => (answer.kind === 'data' ? answer.server.maxMemory : undefined),
+    read: ({ pollResult }) => (pollResult.kind === 'data' ? pollResult.server.maxMemory : undefined),
   },
   shardSetting('maxmemory-policy', ({ evidence }) => evidence?.settings?.maxmemory !== '0'),
   { ...shardSetting('databases'), canBreakFailover: true },
@@ -65,7 +65,7 @@ const SHARED_SETTINGS: readonly SharedSetting[] = [
   {
     name: 'ACL USERS',
     canBreakFailover: true,
-    read: ({ evidence }) => evidence?.config?.access.users?.join(' '),
+    read: ({ evidence }) => evidence?.config?.authRules.users?.join(' '),
     scope: 'all',
     why: text('Users are not replicated: after a failover, clients may be unable to log in.'),
   },
@@ -101,7 +101,7 @@ function matchDifferingSetting(setting: SharedSetting, snapshot: TopologySnapsho
   const outliers = differingGroups.flatMap(([, ...minorities]) => minorities.flat());
   if (outliers.length === 0) return [];
   return {
-    about: name.toLowerCase().replace(' ', '-'),
+    subjectKey: name.toLowerCase().replace(' ', '-'),
     // Nothing fails over by itself in plain replication, where replicas often have a purpose of their own.
     severity: canBreakFailover && snapshot.shape !== 'replication' ? 'warning' : 'info',
     what: text('{0} has a different value on {1} than on other nodes', name, joinFirstThreeNames(outliers)),

@@ -2,7 +2,7 @@
 
 import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
 import type { LeftoverContainer } from '../../../core/model/observed/evidence/engine';
-import { FAILOVER_HOLD_VALUES } from '../../../core/model/observed/hold';
+import { PROMOTION_BLOCK_VALUES } from '../../../core/model/observed/promotion-block';
 import { quoteShellArg } from '../../../core/model/quoting';
 import {
   inferredEvidenceLine,
@@ -15,7 +15,7 @@ import { text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { shardOfNode } from '../../../topologies/nodes/shard-roles';
-import { canRestoreOldContainer, nodesWithFailoverHold } from '../../repair-plans/interrupted-operations';
+import { canRestoreOldContainer, nodesWithPromotionBlock } from '../../repair-plans/interrupted-operations';
 import { defineRule, matchEachNode, type NodeMatchDraft } from '../define-rule';
 
 export const unfinishedCreationRule = defineRule({
@@ -23,11 +23,11 @@ export const unfinishedCreationRule = defineRule({
   requiredInputs: ['container'],
   summary: 'Creating the topology was interrupted',
   severities: ['warning'],
-  repairs: ['finishCreation'],
+  repairKinds: ['finishCreation'],
   find: ({ name, state, spec }) => {
     if (state !== 'incomplete') return [];
     return {
-      about: 'topology',
+      subjectKey: 'topology',
       what: text('{0} exists, but its creation was not finished', name),
       why: text('Its nodes may not be connected to each other, and have not been checked.'),
       nodes: [],
@@ -45,20 +45,23 @@ export const unfinishedAdditionRule = defineRule({
   requiredInputs: ['container'],
   summary: 'Adding nodes was interrupted',
   severities: ['warning'],
-  repairs: ['settleAddition'],
-  find: ({ joining = [] }) =>
+  repairKinds: ['settleAddition'],
+  find: ({ joiningNodes: joining = [] }) =>
     groupBy(
       joining.filter(({ state }) => state === 'abandoned'),
-      ({ addition }) => addition,
+      ({ additionId: addition }) => addition,
     ).map((nodes) => ({
-      about: nodes[0].id,
+      subjectKey: nodes[0].id,
       what: text('Adding {0} was interrupted', joinNames(nodes)),
       why: text('Until that is finished or undone, no node can be added or removed, and no change applied.'),
       nodes: [],
-      evidence: nodes.map(({ name, container }) => ({ node: name, words: `(container ${container.state})` })),
-      remedy: { kind: 'settleAddition', addition: nodes[0].addition },
+      evidence: nodes.map(({ name, container }) => ({
+        node: name,
+        content: `(container ${container.state})`,
+      })),
+      remedy: { kind: 'settleAddition', addition: nodes[0].additionId },
       // The members may know the new nodes already. Forgetting them would leave their containers behind.
-      explains: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'],
+      symptoms: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'],
     })),
 });
 
@@ -67,16 +70,16 @@ export const unfinishedChangeRule = defineRule({
   requiredInputs: ['container'],
   summary: 'A change of settings, version or size has not finished',
   severities: ['warning'],
-  repairs: ['finishChange'],
+  repairKinds: ['finishChange'],
   reportAfterMs: 5000,
   find: ({ name, unfinishedChange: change, isBeingChanged }) => {
     if (!change || isBeingChanged) return [];
     return {
-      about: 'topology',
+      subjectKey: 'topology',
       what: text('A change of {0} has not finished', name),
       why: text('Some nodes may have the change, and others not.'),
       nodes: [],
-      evidence: change.fields.length > 0 ? [{ node: name, words: `(${change.fields.join(', ')})` }] : [],
+      evidence: change.fields.length > 0 ? [{ node: name, content: `(${change.fields.join(', ')})` }] : [],
       remedy: change.request
         ? { kind: 'finishChange', request: change.request }
         : text('If it was interrupted, apply it again.'),
@@ -89,10 +92,13 @@ export const containerSetAsideRule = defineRule({
   requiredInputs: ['container'],
   summary: 'Recreating a container was interrupted, and the previous container may hold the data',
   severities: ['error', 'warning'],
-  repairs: ['settleContainers'],
+  repairKinds: ['settleContainers'],
   // Both containers exist for as long as a repair is working on them.
   reportAfterMs: 15_000,
-  find: matchEachNode((node) => node.evidence?.left && matchLeftoverContainer(node, node.evidence.left)),
+  find: matchEachNode(
+    (node) =>
+      node.evidence?.leftoverContainer && matchLeftoverContainer(node, node.evidence.leftoverContainer),
+  ),
 });
 
 function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer): NodeMatchDraft {
@@ -112,7 +118,7 @@ function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer)
       why: text(
         'The new container was never started, and may be empty. Do not start the new one, and do not remove the old one.',
       ),
-      explains: ['no-master', 'owner-away', 'upstream-away', 'exited', 'link-refused', 'held-back'],
+      symptoms: ['no-master', 'owner-away', 'upstream-away', 'exited', 'link-refused', 'held-back'],
     };
   if (!leftover.hasOwnData)
     return {
@@ -130,7 +136,7 @@ function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer)
       why,
       evidence: [...commonFields.evidence, inferredEvidenceLine(node, 'no keys')],
     };
-  const docker = (node.evidence?.client?.docker ?? ['docker']).map(quoteShellArg).join(' ');
+  const docker = (node.evidence?.cliAccess?.docker ?? ['docker']).map(quoteShellArg).join(' ');
   const { dir = '/data', dbfilename = 'dump.rdb' } = node.evidence?.settings ?? {};
   const file = quoteShellArg(`./${leftover.name}.rdb`);
   const name = quoteShellArg(leftover.name);
@@ -142,28 +148,28 @@ function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer)
     remedy: text(
       'These commands save the snapshot of that container in the current folder, and remove the container. If keys are missing, import that file:',
     ),
-    commands: [
+    shellCommands: [
       `${docker} cp ${quoteShellArg(`${leftover.name}:${dir}/${dbfilename}`)} ${file} &&\n${docker} rm ${name}`,
     ],
   };
 }
 
-export const failoverStillHeldRule = defineRule({
+export const promotionStillBlockedRule = defineRule({
   id: 'held-back',
   requiredInputs: ['container'],
   summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
   severities: ['warning'],
-  repairs: ['releaseHolds', 'startNodes', 'unpauseNodes', 'joinNetwork'],
+  repairKinds: ['releaseHolds', 'startNodes', 'unpauseNodes', 'joinNetwork'],
   // A restart keeps its holds for as long as it takes.
   reportAfterMs: 15_000,
   find: (snapshot) => {
-    const holds = nodesWithFailoverHold(snapshot);
-    if (holds.length === 0) return [];
-    const nodes = holds.map(({ node }) => node);
+    const promotionBlocks = nodesWithPromotionBlock(snapshot);
+    if (promotionBlocks.length === 0) return [];
+    const nodes = promotionBlocks.map(({ node }) => node);
     const stoppedMasters = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
     const startRemedy = remedyForDownNodes([...new Set(stoppedMasters)]);
     return {
-      about: 'nodes',
+      subjectKey: 'nodes',
       what: text('Topology Lab is holding off a failover on {0}', joinFirstThreeNames(nodes)),
       why: startRemedy
         ? text(
@@ -174,11 +180,14 @@ export const failoverStillHeldRule = defineRule({
             'The operation that did so has not set this back, so a master that fails may not be replaced.',
           ),
       nodes: nodeIdsOf(nodes),
-      evidence: holds.map(({ node, hold }) =>
-        quotedEvidenceLine(node, `${hold.setting} ${FAILOVER_HOLD_VALUES[hold.setting]}`),
+      evidence: promotionBlocks.map(({ node, hold: promotionBlock }) =>
+        quotedEvidenceLine(
+          node,
+          `${promotionBlock.setting} ${PROMOTION_BLOCK_VALUES[promotionBlock.setting]}`,
+        ),
       ),
       remedy: startRemedy ?? { kind: 'releaseHolds', nodes: nodeIdsOf(nodes) },
-      explains: [
+      symptoms: [
         'no-candidate',
         'failover-disabled',
         'sentinel-timeouts',

@@ -1,8 +1,8 @@
 // Rules about which addresses are servers, and which servers belong together.
 
 import { isIpAddress } from '../../../core/model/addresses/addresses';
-import { clientRefusalReason } from '../../../core/model/answers/refusals';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { whyServerRejectsClients } from '../../../core/model/poll-results/refusals';
 import {
   type EvidenceLine,
   inferredEvidenceLine,
@@ -23,7 +23,7 @@ import { isInRestartLoop } from '../restarting';
 import { monitoredMasterEvidenceLine } from '../sentinel/sentinel-views';
 import { hasRenamedSentinelCommand } from './blocked-commands';
 
-const DOUBT_EXPLANATIONS: Readonly<Record<GroupingUncertainty['about'], Text>> = {
+const DOUBT_EXPLANATIONS: Readonly<Record<GroupingUncertainty['kind'], Text>> = {
   cluster: text(
     'It knows no other cluster node, and does not serve all slots. If it were given all slots, it could no longer join a cluster.',
   ),
@@ -36,7 +36,10 @@ const DOUBT_EXPLANATIONS: Readonly<Record<GroupingUncertainty['about'], Text>> =
   sentinels: text('Their sentinels monitor the same master name, but some have not found that master.'),
 };
 
-function describeGroupingDoubt({ containers }: GroupingUncertainty, name: string): Text {
+function describeGroupingDoubt(
+  { candidateContainerNames: containers }: GroupingUncertainty,
+  name: string,
+): Text {
   const names = joinFirstThreeNames(containers.map((one) => ({ name: one })));
   return containers.length > 0
     ? text('Does {0} belong together with {1}?', name, names)
@@ -44,15 +47,15 @@ function describeGroupingDoubt({ containers }: GroupingUncertainty, name: string
 }
 
 function stateLines(node: NodeSnapshot): EvidenceLine[] {
-  const { answer } = node;
-  if (answer.kind === 'sentinel')
-    return answer.views.map((view) => monitoredMasterEvidenceLine({ node, view }));
-  if (answer.kind !== 'data') return [];
-  const { cluster, replication, server } = answer;
+  const { pollResult } = node;
+  if (pollResult.kind === 'sentinel')
+    return pollResult.masterViews.map((view) => monitoredMasterEvidenceLine({ node, view }));
+  if (pollResult.kind !== 'data') return [];
+  const { cluster, replication, server } = pollResult;
   return [
     cluster
       ? clusterSizeEvidenceLine(node, cluster)
-      : inferredEvidenceLine(node, `${replication.role}, ${server.keys} keys`),
+      : inferredEvidenceLine(node, `${replication.role}, ${server.keyCount} keys`),
   ];
 }
 
@@ -63,17 +66,17 @@ export const possiblyIncompleteTopologyRule = defineRule({
   // Servers that are started together find each other within seconds.
   reportAfterMs: 5000,
   find: (snapshot) => {
-    const { doubt, name, nodes } = snapshot;
+    const { groupingUncertainty: doubt, name, nodes } = snapshot;
     if (!doubt) return [];
     return {
-      about: doubt.about,
+      subjectKey: doubt.kind,
       ...(doubt.isUnlikely && { severity: 'info' }),
       what: describeGroupingDoubt(doubt, name),
-      why: DOUBT_EXPLANATIONS[doubt.about],
+      why: DOUBT_EXPLANATIONS[doubt.kind],
       nodes: [],
       evidence: nodes.flatMap(stateLines).slice(0, 6),
       remedy: adviseOnMembership(snapshot, doubt),
-      explains: doubt.about === 'cluster' ? ['unassigned-slots', 'refuses-all', 'bare-master'] : [],
+      symptoms: doubt.kind === 'cluster' ? ['unassigned-slots', 'refuses-all', 'bare-master'] : [],
     };
   },
 });
@@ -82,9 +85,9 @@ export const loadBalancedAddressRule = defineRule({
   id: 'shared-address',
   summary: 'An address is a load balancer or DNS name for several servers',
   severities: ['info'],
-  find: ({ sharedAddresses = [], shape }) =>
+  find: ({ multiServerAddresses: sharedAddresses = [], shape }) =>
     sharedAddresses.map((address) => ({
-      about: address,
+      subjectKey: address,
       what: text('{0} leads to several servers', address),
       why:
         shape === 'cluster'
@@ -95,7 +98,7 @@ export const loadBalancedAddressRule = defineRule({
               'This address is a load balancer, or a host name with several IP addresses. A write that reaches a replica fails with READONLY.',
             ),
       nodes: [],
-      evidence: [{ node: address, words: '(servers with different run ids answer there)' }],
+      evidence: [{ node: address, content: '(servers with different run ids answer there)' }],
       remedy:
         shape === 'cluster'
           ? text('Use this address only with a cluster client.')
@@ -146,8 +149,8 @@ function describeUnmatchedMaster(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
 ): Pick<RuleMatchDraft, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
-  const { answer, name, host = '' } = node;
-  const isOutOfReach = answer.kind === 'unreachable' && answer.reason === 'route';
+  const { pollResult, name, host = '' } = node;
+  const isOutOfReach = pollResult.kind === 'unreachable' && pollResult.reason === 'route';
   if (node.pod || snapshot.shape !== 'replication' || !isOutOfReach) return undefined;
   const replicas = snapshot.nodes.filter((other) => masterOf(other, snapshot) === node);
   const candidate = mastersIn(snapshot).find(
@@ -182,18 +185,18 @@ export const serverDownRule = defineRule({
   severities: ['warning'],
   reportAfterMs: 1000,
   find: matchEachNode((node, snapshot) => {
-    const { answer, id, pod } = node;
-    if (sourceHasAbility(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure)
+    const { pollResult, id, pod } = node;
+    if (sourceHasAbility(snapshot, 'containers') || pollResult.kind !== 'unreachable' || pollResult.failure)
       return undefined;
     // Other rules say why its container is not running.
     if (pod && (pod.state !== 'running' || isInRestartLoop(node))) return undefined;
-    if (answer.reason === 'loading' || clientRefusalReason(node) || hasRenamedSentinelCommand(node))
+    if (pollResult.reason === 'loading' || whyServerRejectsClients(node) || hasRenamedSentinelCommand(node))
       return undefined;
     return {
-      about: id,
+      subjectKey: id,
       ...describeUnresponsiveNode(node, snapshot),
       why: text('It serves no clients, and takes no part in replication or a failover.'),
-      evidence: [quotedEvidenceLine(node, answer.cause)],
+      evidence: [quotedEvidenceLine(node, pollResult.cause)],
       ...describeUnmatchedMaster(node, snapshot),
     };
   }),

@@ -1,6 +1,6 @@
 import { isBoundToLoopbackOnly, isLoopback } from '../../../core/model/addresses/addresses';
-import { clientRefusalReason } from '../../../core/model/answers/refusals';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { whyServerRejectsClients } from '../../../core/model/poll-results/refusals';
 import {
   type EvidenceLine,
   inferredEvidenceLine,
@@ -31,14 +31,14 @@ import {
 // networking.c, and processCommand in server.c.
 
 const errorReplyLines = (node: NodeSnapshot): EvidenceLine[] =>
-  node.answer.kind === 'unreachable' ? [quotedEvidenceLine(node, node.answer.cause)] : [];
+  node.pollResult.kind === 'unreachable' ? [quotedEvidenceLine(node, node.pollResult.cause)] : [];
 
 const CLIENTS_WARNING_SHARE = 0.9;
 
 /** With TLS, a full server cannot send its error: it hangs up before the handshake. */
 const seemsAtMaxClientsOverTls = (node: NodeSnapshot): boolean =>
-  node.answer.kind === 'unreachable' &&
-  node.answer.cause.includes('disconnected before secure TLS connection') &&
+  node.pollResult.kind === 'unreachable' &&
+  node.pollResult.cause.includes('disconnected before secure TLS connection') &&
   settingValueOf(node, 'maxclients') !== undefined &&
   node.evidence?.fatalLine === undefined;
 
@@ -49,8 +49,8 @@ export const tooManyClientsRule = defineRule({
   severities: ['error', 'warning'],
   find: matchEachNode((node, snapshot) => {
     const { used = 0, limit = Number.POSITIVE_INFINITY } =
-      ('server' in node.answer && node.answer.server.connections) || {};
-    const isRefused = clientRefusalReason(node) === 'maxclients' || seemsAtMaxClientsOverTls(node);
+      ('server' in node.pollResult && node.pollResult.server.connections) || {};
+    const isRefused = whyServerRejectsClients(node) === 'maxclients' || seemsAtMaxClientsOverTls(node);
     const isAtMaxClients = isRefused || used >= limit;
     if (!isAtMaxClients && used < limit * CLIENTS_WARNING_SHARE) return undefined;
     return {
@@ -69,7 +69,7 @@ export const tooManyClientsRule = defineRule({
       remedy: text(
         'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
       ),
-      explains: [
+      symptoms: [
         isRefused && symptomsOfUnresponsiveNodes([node], snapshot),
         isAtMaxClients && symptomsOfRefusingNodes([node], snapshot),
       ],
@@ -82,7 +82,7 @@ export const busyScriptRule = defineRule({
   summary: 'A server rejects all commands while it runs a script',
   severities: ['error'],
   find: matchEachNode((node, snapshot) => {
-    if (clientRefusalReason(node) !== 'busy') return undefined;
+    if (whyServerRejectsClients(node) !== 'busy') return undefined;
     return {
       what: text('{0} rejects all commands: it is busy with a script or module command', node.name),
       why: text('Clients get BUSY errors until the script or command ends.'),
@@ -90,7 +90,7 @@ export const busyScriptRule = defineRule({
       remedy: text(
         'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
       ),
-      explains: symptomsOfUnresponsiveNodes([node], snapshot),
+      symptoms: symptomsOfUnresponsiveNodes([node], snapshot),
     };
   }),
 });
@@ -100,28 +100,30 @@ export const serverLoadingRule = defineRule({
   summary: 'A server is still loading its data',
   severities: ['warning'],
   reportAfterMs: 10_000,
-  settleMs: 2000,
+  waitToClearMs: 2000,
   find: matchEachNode((node, snapshot) => {
-    if (node.answer.kind !== 'unreachable' || node.answer.reason !== 'loading') return undefined;
+    if (node.pollResult.kind !== 'unreachable' || node.pollResult.reason !== 'loading') return undefined;
     return {
       what: text('{0} is still loading its data', node.name),
       why: text('Clients get LOADING errors until it is done.'),
       evidence: errorReplyLines(node),
       remedy: text('Wait. If you restart the node, it has to load its data again from the beginning.'),
-      explains: symptomsOfUnresponsiveNodes([node], snapshot),
+      symptoms: symptomsOfUnresponsiveNodes([node], snapshot),
     };
   }),
 });
 
 /** Whether others have to reach a running node at its container's address, rather than over a shared loopback. */
 function mustBeReachedAtContainerAddress(node: NodeSnapshot): boolean {
-  const { container, answer, evidence } = node;
-  if (node.pod) return 'server' in answer;
-  if (!('server' in answer) || !container?.ip || isLoopback(container?.ip)) return false;
+  const { container, pollResult, evidence } = node;
+  if (node.pod) return 'server' in pollResult;
+  if (!('server' in pollResult) || !container?.ip || isLoopback(container?.ip)) return false;
   const networks = networksOf(node) ?? [];
   if (networks.length === 0 || networks.includes('host')) return false;
   const replicas =
-    answer.kind === 'data' && answer.replication.role === 'master' ? answer.replication.replicas : [];
+    pollResult.kind === 'data' && pollResult.replication.role === 'master'
+      ? pollResult.replication.replicas
+      : [];
   const sharesLoopback =
     (evidence?.sharesContainerWith ?? []).length > 0 || replicas.some(({ ip }) => isLoopback(ip));
   return !sharesLoopback || container?.publishedPort !== undefined;
@@ -144,10 +146,10 @@ export const loopbackOnlyRule = defineRule({
       quotedEvidenceLine(node, `bind ${node.evidence?.settings?.bind}`),
     ),
     remedy: withRestartAdvice(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
-    explains: [
+    symptoms: [
       ...symptomsOfRefusingNodes(nodes, snapshot),
-      { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: nodeIdsOf(nodes) },
-      { rules: ['sync-fails'], on: nodeIdsOf(replicasOfMasters(nodes, snapshot)) },
+      { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], onlyOnNodeIds: nodeIdsOf(nodes) },
+      { rules: ['sync-fails'], onlyOnNodeIds: nodeIdsOf(replicasOfMasters(nodes, snapshot)) },
       'cut-peers',
       'cluster-never-created',
       'unreachable-redirection',
@@ -172,7 +174,7 @@ export const protectedModeRule = defineRule({
       inferredEvidenceLine(node, 'requirepass is not set'),
     ]),
     remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
-    explains: symptomsOfRefusingNodes(nodes, snapshot),
+    symptoms: symptomsOfRefusingNodes(nodes, snapshot),
   })),
 });
 
@@ -199,7 +201,7 @@ export const noEnabledUserRule = defineRule({
         .slice(0, 3)
         .flatMap((node) => [settingEvidenceLine(node, 'user default'), ...errorReplyLines(node)]),
       remedy: text('Add a user or remove that line, and restart the container.'),
-      explains: [
+      symptoms: [
         ...symptomsOfUnresponsiveNodes(nodes, snapshot),
         ...symptomsOfRefusingNodes(nodes, snapshot),
       ],
@@ -219,7 +221,7 @@ export const noAnnouncedHostnameRule = defineRule({
     const withoutHostname = nodes.filter(({ evidence }) => evidence?.config?.announceHostname === '');
     if (shape !== 'cluster' || !redirectingNode || withoutHostname.length === 0) return [];
     return {
-      about: 'cluster',
+      subjectKey: 'cluster',
       what: text(
         'Clients are redirected by host name, but no host name is set for {0}',
         joinFirstThreeNames(withoutHostname),

@@ -1,5 +1,5 @@
-import { unevictableMemoryRatio } from '../../../core/model/answers/refusals';
 import { SAMPLE_WRITE_COMMANDS } from '../../../core/model/observed/evidence/required-commands';
+import { unevictableMemoryRatio } from '../../../core/model/poll-results/refusals';
 import { inferredEvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfRefusingNodes } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
@@ -17,7 +17,8 @@ export const cannotSaveRule = defineRule({
   summary: 'A server cannot write its snapshot or append-only file',
   severities: ['error', 'warning'],
   find: matchEachNode((node, snapshot) => {
-    const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
+    const { failedSaveInfoField: failedSave, diskError } =
+      node.pollResult.kind === 'data' ? node.pollResult.server : {};
     if (failedSave === undefined) return undefined;
     const line = findSaveErrorLine(node.evidence?.log ?? []);
     const diskMessage = findLogMessageExplanation(line ?? diskError, DISK_ERROR_EXPLANATIONS);
@@ -43,8 +44,8 @@ export const cannotSaveRule = defineRule({
           ? text('{0} The server then writes what is missing by itself.', advice)
           : text('{0} Then send {1}.', advice, failedSave.startsWith('rdb') ? 'BGSAVE' : 'BGREWRITEAOF'),
       // It also rejects PING, so replicas and sentinels consider it down.
-      explains: [
-        { rules: ['sync-loop'], on: [node.id] },
+      symptoms: [
+        { rules: ['sync-loop'], onlyOnNodeIds: [node.id] },
         diskError !== undefined && symptomsOfRefusingNodes([node], snapshot),
       ],
     };
@@ -60,9 +61,12 @@ export const memoryFullRule = defineRule({
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
   find: matchEachNodeOf(mastersIn, ({ node }) => {
-    if (node.answer.kind !== 'data' || unevictableMemoryRatio(node.answer.server) < MEMORY_WARNING_SHARE)
+    if (
+      node.pollResult.kind !== 'data' ||
+      unevictableMemoryRatio(node.pollResult.server) < MEMORY_WARNING_SHARE
+    )
       return undefined;
-    const { server } = node.answer;
+    const { server } = node.pollResult;
     const isFull = unevictableMemoryRatio(server) > 1;
     const policy = node.evidence?.settings?.['maxmemory-policy'];
     return {
@@ -89,7 +93,7 @@ export const writesPausedRule = defineRule({
   severities: ['error'],
   // Failovers and backups pause writes for a moment.
   reportAfterMs: 15_000,
-  settleMs: 3000,
+  waitToClearMs: 3000,
   find: matchEachNodeOf(mastersIn, ({ node }, snapshot) => {
     if (node.evidence?.writesPaused !== true) return undefined;
     return {
@@ -100,7 +104,7 @@ export const writesPausedRule = defineRule({
       evidence: [inferredEvidenceLine(node, 'replies to PING, but holds back PFCOUNT')],
       remedy: text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.'),
       // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
-      explains: symptomsOfRefusingNodes([node], snapshot),
+      symptoms: symptomsOfRefusingNodes([node], snapshot),
     };
   }),
 });
@@ -111,7 +115,7 @@ export const writesDeniedRule = defineRule({
   summary: 'No user of a master is allowed to write',
   severities: ['error'],
   find: matchEachNodeOf(mastersIn, ({ node }) => {
-    const { access, deniedCommands = [] } = node.evidence ?? {};
+    const { authRules: access, deniedCommands = [] } = node.evidence ?? {};
     const readOnlyUsers = deniedCommands.filter(({ commands }) =>
       SAMPLE_WRITE_COMMANDS.every((name) => commands.includes(name)),
     );

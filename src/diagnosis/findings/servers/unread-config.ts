@@ -11,10 +11,10 @@ export const unreadConfigRule = defineRule({
   summary: 'A configuration file is a folder, or the server was not told to read it',
   // The defaults may be enough, unless the command names the file. The finding is at least as severe as its symptoms.
   severities: ['error', 'warning', 'info'],
-  find: matchEachNode((node, { doubt }) => {
+  find: matchEachNode((node, { groupingUncertainty: doubt }) => {
     const { unreadConfig: unread, fatalLine } = node.evidence ?? {};
     if (!unread) return undefined;
-    const { path, source, isFolder, isNamed } = unread;
+    const { path, hostPath: source, isFolder, isNamedInCommand: isNamed } = unread;
     const match = {
       severity: isNamed ? 'warning' : 'info',
       evidence: [
@@ -54,8 +54,8 @@ export const unreadConfigRule = defineRule({
         ),
         [node],
       ),
-      explains: [
-        doubt?.about === 'replica' && 'possible-fragment',
+      symptoms: [
+        doubt?.kind === 'replica' && 'possible-fragment',
         (fatalLine?.includes(path) || fatalLine?.includes('Is a directory')) && symptomsOfExit([node]),
       ],
     };

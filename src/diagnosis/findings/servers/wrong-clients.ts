@@ -7,19 +7,22 @@ import { observedRole } from '../../../core/model/topology';
 import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
 
 interface ClientMistake {
-  readonly kind: keyof MisdirectedCommandCounts;
+  /** Part of the finding's id. */
+  readonly kind: string;
+  readonly counter: keyof MisdirectedCommandCounts;
   readonly error: string;
   readonly stillApplies: (node: NodeSnapshot) => boolean;
-  readonly what: (names: string) => Text;
+  readonly describe: (names: string) => Text;
   readonly advice: Text;
 }
 
 const CLIENT_MISTAKES: readonly ClientMistake[] = [
   {
     kind: 'cluster',
+    counter: 'cluster',
     error: 'cluster support disabled',
     stillApplies: () => true,
-    what: (names) =>
+    describe: (names) =>
       text(
         'A client has taken {0} for a Cluster, but cluster mode is off: use a plain client, or set “cluster-enabled yes” and create a cluster',
         names,
@@ -30,9 +33,10 @@ const CLIENT_MISTAKES: readonly ClientMistake[] = [
   },
   {
     kind: 'readOnly',
+    counter: 'writesToReplica',
     error: 'READONLY',
     stillApplies: (node) => observedRole(node) === 'replica',
-    what: (names) =>
+    describe: (names) =>
       text('A client has written to the replica {0}, and got READONLY: writes belong on the master', names),
     advice: text(
       'Send writes to an address that leads only to the master, or ask the sentinels for the master’s address.',
@@ -40,9 +44,10 @@ const CLIENT_MISTAKES: readonly ClientMistake[] = [
   },
   {
     kind: 'crossSlot',
+    counter: 'crossSlot',
     error: 'CROSSSLOT',
     stillApplies: () => true,
-    what: (names) =>
+    describe: (names) =>
       text(
         'A client has sent {0} a command with keys of several slots, and got CROSSSLOT: give such keys one hash tag',
         names,
@@ -59,12 +64,12 @@ export const wrongClientKindRule = defineRule({
   // In our own topologies, the console invites such mistakes.
   find: ({ origin, nodes }) =>
     (origin === 'created' ? [] : CLIENT_MISTAKES).flatMap(
-      ({ kind, error, stillApplies, what, advice }): RuleMatchDraft | [] => {
-        const countOn = ({ evidence }: NodeSnapshot): number => evidence?.wrongClients?.[kind] ?? 0;
+      ({ kind, counter, error, stillApplies, describe: what, advice }): RuleMatchDraft | [] => {
+        const countOn = ({ evidence }: NodeSnapshot): number => evidence?.misdirectedCommands?.[counter] ?? 0;
         const refusingNodes = nodes.filter((node) => countOn(node) > 0 && stillApplies(node));
         if (refusingNodes.length === 0) return [];
         return {
-          about: kind,
+          subjectKey: kind,
           what: what(joinFirstThreeNames(refusingNodes)),
           why: text(
             'The servers have counted these errors since their start, so the client may have been corrected since.',

@@ -1,5 +1,5 @@
 import type { Application } from '../../../core/application';
-import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
+import type { ClientProgramIdentity } from '../../../core/model/observed/program-impact';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -16,7 +16,7 @@ import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { ProgramObserver } from '../../programs/observe-programs';
 import { type ConnectedProgram, mayBeSameProgram, programIdentityKey } from '../../programs/program-identity';
 import { wasProgramActive } from '../../programs/program-impact';
-import { type DrillDeadline, steadyWorkWaitEndTime } from '../deadline';
+import { type DrillDeadline, steadyWorkloadDeadline } from '../deadline';
 import type { DrillTimeOptions } from './drill-programs';
 
 /** The time for a program that has begun to work to open its other connections. */
@@ -58,7 +58,7 @@ export async function readProgramBaseline({
 /** How many connections the nodes listed for a program before the awaited one was started. */
 export function baselineConnectionCountOf(
   { listedPrograms }: ProgramBaseline,
-  program: ProgramIdentity,
+  program: ClientProgramIdentity,
 ): number {
   const isSameProgram = (one: ConnectedProgram): boolean =>
     one.isLibraryUnknown
@@ -86,7 +86,7 @@ export interface StartingProgram {
    * Resolves once it works so steadily that a fault would show, with the name of a master that it uses, if any: breaking
    * another one would prove nothing. Rejects with Cancelled.
    */
-  readonly steady: Promise<string | undefined>;
+  readonly masterOnceSteady: Promise<string | undefined>;
 }
 
 /**
@@ -94,16 +94,16 @@ export interface StartingProgram {
  * @param next what the user can do if none does in time
  * @throws Failure if none does in time; Cancelled
  */
-export async function waitForProgramToWork(
+export async function waitForProgramCommands(
   baseline: ProgramBaseline,
   next: Text,
-  { signal, step, deadline }: OperationContext & DrillTimeOptions,
+  { signal, reportStep: step, deadline }: OperationContext & DrillTimeOptions,
 ): Promise<StartingProgram> {
   const { monitor, topology, traffic } = baseline;
   const { id, name, nodes } = topology;
   const what = text('Waiting for your program to use {0}', name);
   const observer = new ProgramObserver(monitor, id);
-  const worksDirectly = async (): Promise<boolean> => {
+  const sendsCommandsDirectly = async (): Promise<boolean> => {
     const workingPrograms = observer
       .impactsSince(Date.now())
       .filter((one) => wasProgramActive(one) && one.connections > baselineConnectionCountOf(baseline, one));
@@ -111,16 +111,16 @@ export async function waitForProgramToWork(
     const directNames = await findNamesOfClientsBypassingForwarders(monitor, topology, traffic);
     return workingPrograms.some((program) => directNames.has(program.name));
   };
-  const worksThroughForwarder = (): boolean =>
+  const sendsThroughForwarder = (): boolean =>
     traffic?.hasSteadyProgram(
       Date.now(),
       traffic.programs.filter(
         (one) => one.connections.size > (baseline.forwardedConnectionCounts.get(one) ?? -1),
       ),
     ) ?? false;
-  const checkProgramWorks = async (): Promise<true | ConditionNotMet> =>
-    worksThroughForwarder() ||
-    (await worksDirectly()) ||
+  const checkProgramSendsCommands = async (): Promise<true | ConditionNotMet> =>
+    sendsThroughForwarder() ||
+    (await sendsCommandsDirectly()) ||
     new ConditionNotMet(
       traffic?.programs.length
         ? 'it sends commands too seldom, or they are refused'
@@ -132,8 +132,8 @@ export async function waitForProgramToWork(
     // A program may read its settings long before it begins to work. The verdict says so if it never does.
     const now = Date.now();
     await waitWhile(() => !isSteady(), {
-      timeoutMs: steadyWorkWaitEndTime(deadline, now) - now,
-      everyMs: 100,
+      timeoutMs: steadyWorkloadDeadline(deadline, now) - now,
+      intervalMs: 100,
       signal,
     });
     const usedNodes = [...(traffic?.nodesInUse(Date.now()) ?? []), ...observer.nodesInUse()];
@@ -144,15 +144,15 @@ export async function waitForProgramToWork(
   try {
     step(what);
     await observer.start();
-    await waitUntil(what, checkProgramWorks, {
+    await waitUntil(what, checkProgramSendsCommands, {
       signal,
       timeoutMs: firstCommandTimeoutMs(deadline),
-      everyMs: 100,
-      next,
+      pollIntervalMs: 100,
+      timeoutAdvice: next,
     });
   } catch (error) {
     observer.stop();
     throw error;
   }
-  return { steady: waitUntilSteady().finally(() => observer.stop()) };
+  return { masterOnceSteady: waitUntilSteady().finally(() => observer.stop()) };
 }

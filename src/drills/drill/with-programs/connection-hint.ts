@@ -69,10 +69,10 @@ export interface ProgramConnectionHelp {
  * Waits for a program to begin its work. If it has not even connected, this says where it should: after a few seconds,
  * and again when the wait fails.
  * @param isConnected never rejects
- * @throws what `workStartPromise` throws; Failure if the command's time runs out
+ * @throws what `firstCommandsPromise` throws; Failure if the command's time runs out
  */
 export async function withConnectionHint<T>(
-  workStartPromise: Promise<T>,
+  firstCommandsPromise: Promise<T>,
   { command, getConnectionHint, warn }: ProgramConnectionHelp,
   isConnected: () => Promise<boolean>,
   signal: AbortSignal,
@@ -85,7 +85,7 @@ export async function withConnectionHint<T>(
       warn(text('Still waiting: no connection from {0} has been seen yet. {1}', command, addressHint));
   }, HINT_DELAY_MS);
   try {
-    return await workStartPromise.finally(() => {
+    return await firstCommandsPromise.finally(() => {
       isOver = true;
       clearTimeout(timer);
     });

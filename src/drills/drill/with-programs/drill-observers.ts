@@ -33,7 +33,7 @@ import {
 
 /** The programs whose connections pass through us during a drill. */
 export class ForwardedProgramsObserver implements DrillProgramObserver {
-  readonly stableMs = 0;
+  readonly requiredStableMs = 0;
 
   constructor(
     private readonly traffic: TrafficLog,
@@ -54,7 +54,7 @@ export class ForwardedProgramsObserver implements DrillProgramObserver {
     const { traffic } = this;
     const now = Date.now();
     return (
-      traffic.hasOverdueWork(now) ||
+      traffic.hasOverdueWorkload(now) ||
       traffic.programs.some((one) => one.connections.size > 0 && !traffic.hasSteadyProgram(now, [one]))
     );
   }
@@ -63,7 +63,7 @@ export class ForwardedProgramsObserver implements DrillProgramObserver {
     const { traffic } = this;
     const now = Date.now();
     return traffic.programs.some(
-      (one) => traffic.hasSteadyProgram(now, [one]) && one.trackers.needsLongerBaseline(now),
+      (one) => traffic.hasSteadyProgram(now, [one]) && one.patternTrackers.needsLongerBaseline(now),
     );
   }
 
@@ -76,7 +76,7 @@ export class ForwardedProgramsObserver implements DrillProgramObserver {
   }
 
   async beforeJudging(): Promise<void> {
-    const overdueLocks = this.traffic.locks.watchedLocks.filter((lock) => lock.isOverdue(Date.now()));
+    const overdueLocks = this.traffic.lockDetector.watchedLocks.filter((lock) => lock.isOverdue(Date.now()));
     await Promise.all(
       overdueLocks.map(async (lock) => {
         lock.keyState = await this.readKey(lock.location);
@@ -88,7 +88,7 @@ export class ForwardedProgramsObserver implements DrillProgramObserver {
     return evidenceFromForwardedTraffic(this.traffic, this.via, Date.now());
   }
 
-  positions(): ProgramNodeUsage[] {
+  nodeUsage(): ProgramNodeUsage[] {
     return nodeUsageFromForwardedTraffic(this.traffic.programs, Date.now());
   }
 
@@ -99,9 +99,9 @@ export class ForwardedProgramsObserver implements DrillProgramObserver {
 export interface EndpointUnderDrill {
   readonly endpoint: MasterEndpoint;
   /** The handling of old connections, for this drill only. */
-  readonly oldConnections?: OldConnectionsMode;
+  readonly oldConnectionsMode?: OldConnectionsMode;
   /** Aborted when the program has exited, so that there is nothing to wait for. */
-  readonly exited?: AbortSignal;
+  readonly exitSignal?: AbortSignal;
 }
 
 /** The programs that use an endpoint during a drill, which decides what happens to their old connections. */
@@ -113,10 +113,10 @@ export class EndpointProgramsObserver extends ForwardedProgramsObserver {
   };
 
   constructor(
-    { endpoint, oldConnections = endpoint.oldConnectionsMode }: EndpointUnderDrill,
+    { endpoint, oldConnectionsMode: oldConnections = endpoint.oldConnectionsMode }: EndpointUnderDrill,
     plan: ObservedFaultPlan,
   ) {
-    super(endpoint.traffic, 'endpoint', plan, (location) => endpoint.readKey(location));
+    super(endpoint.traffic, 'endpoint', plan, (location) => endpoint.readKeyTypeAndTtl(location));
     this.#endpoint = endpoint;
     this.#oldConnectionsModes = { original: endpoint.oldConnectionsMode, duringDrill: oldConnections };
   }
@@ -135,7 +135,7 @@ export class EndpointProgramsObserver extends ForwardedProgramsObserver {
 
 /** The user's programs during a drill, as the nodes list them. */
 class SampledProgramsObserver extends ProgramObserver implements DrillProgramObserver {
-  readonly stableMs = RECOVERY_STABLE_DURATION_MS;
+  readonly requiredStableMs = RECOVERY_STABLE_DURATION_MS;
   /** The masters that the fault affects. */
   readonly #affectedMasters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
@@ -150,9 +150,9 @@ class SampledProgramsObserver extends ProgramObserver implements DrillProgramObs
     super(monitor, id, {
       faultDisconnectsNode: faultDisconnectsNode(plan.fault),
       recordsCommands: true,
-      names,
+      reportedProgramNames: names,
     });
-    const affectedIds = [plan.victim.id, ...plan.neighbors];
+    const affectedIds = [plan.victim.id, ...plan.otherAffectedNodeIds];
     this.#affectedMasters = nodes.filter(
       (node) => affectedIds.includes(node.id) && observedRole(node) === 'master',
     );
@@ -163,9 +163,9 @@ class SampledProgramsObserver extends ProgramObserver implements DrillProgramObs
   }
 
   async beforeFault(): Promise<void> {
-    const { rescue, fault } = this.plan;
+    const { expectedRecovery: rescue, fault } = this.plan;
     if (rescue.kind === 'failover' && faultSilencesNode(fault))
-      await this.startWriteTaps(this.#affectedMasters);
+      await this.startMonitoringWrites(this.#affectedMasters);
     this.#faultAt = Date.now();
     this.beginFault(this.#affectedMasters.map(({ name }) => name));
   }
@@ -182,10 +182,10 @@ class SampledProgramsObserver extends ProgramObserver implements DrillProgramObs
     // Only a master that continues can still answer.
     return faultSilencesNode(this.plan.fault)
       ? allEvidence
-      : allEvidence.map((one) => ({ ...one, isLingering: false }));
+      : allEvidence.map((one) => ({ ...one, mayReadOldConnection: false }));
   }
 
-  positions(): ProgramNodeUsage[] {
+  nodeUsage(): ProgramNodeUsage[] {
     return this.nodeUsageSince(this.#faultAt);
   }
 }
@@ -197,7 +197,7 @@ export type DrillProgramSources =
       /** The traffic that passes the forwarders of the nodes, if there are any. */
       readonly traffic?: TrafficLog | undefined;
       /** Aborted when the program has exited, so that there is nothing to wait for. */
-      readonly exited?: AbortSignal;
+      readonly exitSignal?: AbortSignal;
     };
 
 /** Judges programs by their traffic if it passes through us, and samples all others. */
@@ -206,9 +206,9 @@ export function createDrillProgramWatcher(
   topology: TopologySnapshot,
   plan: DrillPlan,
   sources: DrillProgramSources = {},
-  { deadline, watchMs }: DrillTimeOptions = {},
+  { deadline, watchAfterFailoverMs: watchMs }: DrillTimeOptions = {},
 ): DrillProgramWatcher {
-  const options = { deadline, watchMs, exited: sources.exited };
+  const options = { deadline, watchAfterFailoverMs: watchMs, exitSignal: sources.exitSignal };
   const traffic = 'endpoint' in sources ? sources.endpoint.traffic : sources.traffic;
   if (!traffic)
     return new DrillProgramWatcher(new SampledProgramsObserver(monitor, topology, plan), plan, options);

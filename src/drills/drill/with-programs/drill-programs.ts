@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillClientImpact } from '../../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { cancelableDelay } from '../../../core/wait';
@@ -8,21 +8,21 @@ import { DEFAULT_HOLD_DURATION_MS } from '../../faults/fault-options';
 import { clientStackTitleOf } from '../../programs/advice/catalog';
 import type { ProgramEvidence } from '../../programs/evidence';
 import type { ProgramNodeUsage } from '../../programs/forwarded/program-node-usage';
-import { excuseWorkTakenOverByPeers } from '../../programs/handovers';
-import { hasUnrecoveredWork, hasWorkDue, judgeProgram } from '../../programs/judge';
+import { excuseWorkloadsTakenOver } from '../../programs/handovers';
+import { hasUnrecoveredWorkload, hasWorkloadDue, judgeProgram } from '../../programs/judge';
 import { mayBeSameProgram, programIdentityKey } from '../../programs/program-identity';
 import {
   compareImpactsWorstFirst,
   programDisplayName,
   wasProgramActive,
 } from '../../programs/program-impact';
-import { BASELINE_DURATION_MS, MAX_OVERDUE_DURATION_MS } from '../../programs/work/arrival-times';
-import { CLIENT_LINGER_DURATION_MS } from '../../programs/work/dropped-writes';
+import { BASELINE_DURATION_MS, MAX_OVERDUE_DURATION_MS } from '../../programs/workloads/arrival-times';
+import { CLIENT_LINGER_DURATION_MS } from '../../programs/workloads/dropped-writes';
 import {
   DRILL_CLEANUP_DURATION_MS,
   type DrillDeadline,
   latestFaultEndTime,
-  steadyWorkWaitEndTime,
+  steadyWorkloadDeadline,
 } from '../deadline';
 import { PRE_FAULT_DURATION_MS } from '../drill-phases';
 import type { DrillPlan } from '../plan-drill';
@@ -36,12 +36,12 @@ const WATCHING_STATUS = text('Watching for slow jobs');
 
 /** The parts of a plan that the observers need. A planned failover has no fault. */
 export type ObservedFaultPlan = Pick<DrillPlan, 'victim' | 'holdMs'> &
-  Partial<Pick<DrillPlan, 'fault' | 'rescue'>>;
+  Partial<Pick<DrillPlan, 'fault' | 'expectedRecovery'>>;
 
 /** One way to see what programs do during a drill. */
 export interface DrillProgramObserver {
   /** How long programs must seem to work before the observer can be sure, ms. */
-  readonly stableMs: number;
+  readonly requiredStableMs: number;
   /** Whether it has seen a replica take over. */
   readonly hasFailedOver: boolean;
   start(): Promise<void>;
@@ -58,7 +58,7 @@ export interface DrillProgramObserver {
    * @param countsShortPauses whether a short pause should count as a break, because there is time to wait for its end
    */
   evidence(countsShortPauses: boolean): ProgramEvidence[];
-  positions(): ProgramNodeUsage[];
+  nodeUsage(): ProgramNodeUsage[];
   stop(): void;
 }
 
@@ -67,12 +67,12 @@ export interface DrillTimeOptions {
   /** When the drill will be canceled. Waits for programs are shortened to end before that. */
   readonly deadline?: DrillDeadline | undefined;
   /** How long programs are watched after a failover even if they seem to have moved, so that slow jobs run again. ms */
-  readonly watchMs?: number | undefined;
+  readonly watchAfterFailoverMs?: number | undefined;
 }
 
-interface WatchOptions extends DrillTimeOptions {
+interface ProgramWatchOptions extends DrillTimeOptions {
   /** Aborted when the program has exited, so that there is nothing to wait for. */
-  readonly exited?: AbortSignal | undefined;
+  readonly exitSignal?: AbortSignal | undefined;
   /** Looks for programs that the first observer cannot see, right before the fault. */
   readonly findOtherObserver?: () => Promise<DrillProgramObserver | undefined>;
 }
@@ -89,14 +89,14 @@ const programNamesOf = (programs: readonly ProgramEvidence[]): Text | undefined 
 export class DrillProgramWatcher {
   readonly #observers: DrillProgramObserver[];
   readonly #plan: ObservedFaultPlan;
-  readonly #options: WatchOptions;
+  readonly #options: ProgramWatchOptions;
   #hasHoldBegun = false;
   /** Whether programs have had their time to move. */
   #hadTimeToMove = false;
   /** The programs that had not moved when the fault had to be undone early. Their return proves nothing. */
   #programsNotMovedAtUndo: readonly ProgramEvidence[] = [];
 
-  constructor(observer: DrillProgramObserver, plan: ObservedFaultPlan, options: WatchOptions = {}) {
+  constructor(observer: DrillProgramObserver, plan: ObservedFaultPlan, options: ProgramWatchOptions = {}) {
     this.#observers = [observer];
     this.#plan = plan;
     this.#options = options;
@@ -122,7 +122,7 @@ export class DrillProgramWatcher {
     );
     const baselineEnd = Math.max(
       idleEnd,
-      Math.min(startedAt + BASELINE_DURATION_MS.mixed, steadyWorkWaitEndTime(deadline, startedAt)),
+      Math.min(startedAt + BASELINE_DURATION_MS.mixed, steadyWorkloadDeadline(deadline, startedAt)),
     );
     const needsMoreTime = (observer: DrillProgramObserver): boolean =>
       (Date.now() < idleEnd && observer.hasIdlePrograms()) ||
@@ -141,13 +141,15 @@ export class DrillProgramWatcher {
    * @returns a status that says for which programs the fault has to go on; undefined if it can end
    */
   describePendingPrograms(faultAt: number, heldMs: number): Text | undefined {
-    const { deadline, exited, watchMs = 0 } = this.#options;
+    const { deadline, exitSignal: exited, watchAfterFailoverMs: watchMs = 0 } = this.#options;
     const { holdMs } = this.#plan;
     this.#hasHoldBegun = true;
     if (exited?.aborted) return undefined;
     const allEvidence = this.#collectEvidence();
     const movingPrograms =
-      heldMs >= holdMs ? [] : allEvidence.filter((one) => one.isMoving || hasUnrecoveredWork(one));
+      heldMs >= holdMs
+        ? []
+        : allEvidence.filter((one) => one.mayBeReconnecting || hasUnrecoveredWorkload(one));
     this.#hadTimeToMove = movingPrograms.length === 0;
     if (Date.now() >= latestFaultEndTime(deadline, this.#plan, faultAt)) {
       this.#programsNotMovedAtUndo = movingPrograms;
@@ -156,23 +158,23 @@ export class DrillProgramWatcher {
     // If the master continued now, nobody could tell whether those that have just left still get its replies.
     const mayLinger = holdMs > 0 && heldMs < holdMs + CLIENT_LINGER_DURATION_MS;
     const names = programNamesOf(
-      allEvidence.filter((one) => movingPrograms.includes(one) || (mayLinger && one.isLingering)),
+      allEvidence.filter((one) => movingPrograms.includes(one) || (mayLinger && one.mayReadOldConnection)),
     );
     if (names) return text('Waiting for your programs to move to the new master: {0}', names);
     return heldMs < watchMs ? WATCHING_STATUS : undefined;
   }
 
-  positions(): ProgramNodeUsage[] {
-    return this.#observers.flatMap((observer) => observer.positions());
+  nodeUsage(): ProgramNodeUsage[] {
+    return this.#observers.flatMap((observer) => observer.nodeUsage());
   }
 
   beforeUndoingFault(): void {
     // On a busy machine, the fault can run out of time after the takeover, before the test clients write calmly again.
     const isHoldMissed =
-      this.#plan.rescue?.kind === 'failover' &&
+      this.#plan.expectedRecovery?.kind === 'failover' &&
       !this.#hasHoldBegun &&
       this.#observers.some((one) => one.hasFailedOver);
-    if (isHoldMissed) this.#programsNotMovedAtUndo = this.#collectEvidence().filter(hasUnrecoveredWork);
+    if (isHoldMissed) this.#programsNotMovedAtUndo = this.#collectEvidence().filter(hasUnrecoveredWorkload);
     for (const observer of this.#observers) observer.beforeUndoingFault(this.#hadTimeToMove);
   }
 
@@ -183,7 +185,9 @@ export class DrillProgramWatcher {
   async waitForProgramsAndJudge(
     faultAt: number,
     progress: ProgressReporter,
-  ): Promise<(testClientImpacts: readonly Pick<DrillClientImpact, 'master' | 'lost'>[]) => ProgramImpact[]> {
+  ): Promise<
+    (testClientImpacts: readonly Pick<DrillClientImpact, 'master' | 'lost'>[]) => ClientProgramImpact[]
+  > {
     const programsCutShort = await this.#waitForReturn(progress);
     for (const observer of this.#observers) await observer.beforeJudging?.();
     const allEvidence = this.#collectEvidence();
@@ -194,7 +198,7 @@ export class DrillProgramWatcher {
       return allEvidence
         .map((program) => {
           const impact = withFrameworkTitle(
-            judgeProgram(program, { at: faultAt, until, mastersWithPossibleLoss: mastersWithLoss }),
+            judgeProgram(program, { faultAt, until, mastersWithPossibleLoss: mastersWithLoss }),
           );
           // A program that had all its time to come back has failed, whatever a longer hold would have shown.
           const isCutShort =
@@ -211,14 +215,14 @@ export class DrillProgramWatcher {
   }
 
   #collectEvidence(countsShortPauses = false): ProgramEvidence[] {
-    return excuseWorkTakenOverByPeers(
+    return excuseWorkloadsTakenOver(
       this.#observers.flatMap((observer) => observer.evidence(countsShortPauses)),
     );
   }
 
   /** @returns the programs for which the wait ended too early */
   async #waitForReturn({ signal, report }: ProgressReporter): Promise<ProgramEvidence[]> {
-    const { deadline, exited, watchMs = 0 } = this.#options;
+    const { deadline, exitSignal: exited, watchAfterFailoverMs: watchMs = 0 } = this.#options;
     const { holdMs } = this.#plan;
     const startedAt = Date.now();
     const watchEnd = this.#hasHoldBegun ? startedAt : startedAt + watchMs;
@@ -227,23 +231,27 @@ export class DrillProgramWatcher {
       this.#hadTimeToMove ? Math.min(holdMs, DEFAULT_HOLD_DURATION_MS) : holdMs,
     );
     const lastMoment = (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_CLEANUP_DURATION_MS;
-    const stableMs = Math.max(...this.#observers.map((observer) => observer.stableMs));
+    const stableMs = Math.max(...this.#observers.map((observer) => observer.requiredStableMs));
     for (let stableSince = startedAt; ; await sleep(100)) {
       const allEvidence = this.#collectEvidence(true);
       const now = Date.now();
       // A program may also stop after it has come back, for example when the old master returns.
       const laggingPrograms = allEvidence.filter(
-        (one) => hasUnrecoveredWork(one) || one.silentWork !== undefined,
+        (one) => hasUnrecoveredWorkload(one) || one.mainCommandIfIdle !== undefined,
       );
-      const programsWithWorkDue = allEvidence.filter(hasWorkDue);
-      const names = programNamesOf([...new Set([...laggingPrograms, ...programsWithWorkDue])]);
+      const programsWithWorkloadDue = allEvidence.filter(hasWorkloadDue);
+      const names = programNamesOf([...new Set([...laggingPrograms, ...programsWithWorkloadDue])]);
       if (names) stableSince = now;
       else if (now < watchEnd && !exited?.aborted) report(WATCHING_STATUS);
-      else if (now - stableSince >= stableMs || !allEvidence.some(({ work }) => work.length > 0)) return [];
+      else if (
+        now - stableSince >= stableMs ||
+        !allEvidence.some(({ workloadEvidence }) => workloadEvidence.length > 0)
+      )
+        return [];
       // Irregular work gets the time that it takes to tell its absence from chance.
       const allowedMs = exited?.aborted
-        ? Math.max(2 * stableMs, programsWithWorkDue.length > 0 ? RETURN_GRACE_MS : 0)
-        : Math.max(limitMs, programsWithWorkDue.length > 0 ? MAX_OVERDUE_DURATION_MS : 0);
+        ? Math.max(2 * stableMs, programsWithWorkloadDue.length > 0 ? RETURN_GRACE_MS : 0)
+        : Math.max(limitMs, programsWithWorkloadDue.length > 0 ? MAX_OVERDUE_DURATION_MS : 0);
       if (now - startedAt >= allowedMs) return [];
       // Right after the recovery, even a program that seems to work may be about to fail.
       if (signal.aborted || now >= lastMoment)
@@ -253,7 +261,7 @@ export class DrillProgramWatcher {
   }
 }
 
-function withFrameworkTitle(impact: ProgramImpact): ProgramImpact {
+function withFrameworkTitle(impact: ClientProgramImpact): ClientProgramImpact {
   const title = impact.command ? clientStackTitleOf(impact) : undefined;
   return title ? { ...impact, builtWith: title } : impact;
 }

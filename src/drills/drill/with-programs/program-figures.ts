@@ -1,6 +1,6 @@
 import { formatCount, formatDuration } from '../../../core/model/format';
 import type { DrillOutcome } from '../../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import {
   compareImpactsWorstFirst,
@@ -13,7 +13,7 @@ import { summarizePrograms } from '../../programs/programs-outcome';
 import { describeProgramRunProblems, programHeadlineSentences } from './program-run';
 
 /** The programs about which a drill says something, the worst first. */
-export const judgedPrograms = ({ programs = [] }: Pick<DrillOutcome, 'programs'>): ProgramImpact[] =>
+export const judgedPrograms = ({ programs = [] }: Pick<DrillOutcome, 'programs'>): ClientProgramImpact[] =>
   programs.filter(wasProgramActive).sort(compareImpactsWorstFirst);
 
 export type DrillGrade = 'passed' | 'failed' | 'unknown';

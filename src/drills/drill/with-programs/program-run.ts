@@ -1,6 +1,6 @@
 import { formatCount, formatDuration, formatExactDuration } from '../../../core/model/format';
 import type { DrillProgramRun, HttpRequestReport } from '../../../core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { programVerdict } from '../../programs/program-impact';
 import { summarizePrograms } from '../../programs/programs-outcome';
@@ -10,9 +10,9 @@ export const REQUEST_LATENCY_TOLERANCE_MS = 1000;
 
 /** Notes on a program that this run started whether the run is still going, so that its advice does not guess. */
 export const withProgramRunState = (
-  program: ProgramImpact,
+  program: ClientProgramImpact,
   { command, exitCode }: DrillProgramRun,
-): ProgramImpact =>
+): ClientProgramImpact =>
   exitCode === undefined ? { ...program, stillRunning: command } : { ...program, hasExited: true };
 
 /** The problems of a program besides its commands, in whole sentences. */
@@ -25,7 +25,7 @@ export const describeProgramRunProblems = ({ command, exitCode, requests }: Dril
 
 /** Describes what happened to the user's programs, the bad news first. */
 export function programHeadlineSentences(
-  programs: readonly ProgramImpact[],
+  programs: readonly ClientProgramImpact[],
   run: DrillProgramRun | undefined,
 ): Text[] {
   const problems = run ? describeProgramRunProblems(run) : [];

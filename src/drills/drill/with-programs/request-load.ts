@@ -14,12 +14,12 @@ const DEFAULT_REQUESTS_PER_SECOND = 4;
 const TOO_MANY_REQUESTS = 429;
 
 /** How a URL is called. */
-export interface RequestLoadOptions {
+export interface HttpLoadOptions {
   /** The headers' values may be secrets. */
   readonly headers?: readonly (readonly [name: string, value: string])[] | undefined;
   readonly perSecond?: number | undefined;
   /** Statuses of 400 and above that count as answers. */
-  readonly accepted?: readonly number[] | undefined;
+  readonly acceptedStatuses?: readonly number[] | undefined;
 }
 
 /** A request that takes this long has failed. */
@@ -43,7 +43,7 @@ export interface FinishedRequest {
   readonly endedAt: number;
   readonly error: string | undefined;
   /** Set if the request was turned away by a rate limit, which our own requests have used up. */
-  readonly isLimited?: boolean;
+  readonly isRateLimited?: boolean;
 }
 
 const isAnsweredInTime = ({ sentAt, endedAt, error }: FinishedRequest): boolean =>
@@ -59,7 +59,7 @@ export function summarizeRequests(requests: readonly FinishedRequest[]): HttpReq
     failingSince = request.error === undefined ? undefined : since;
   }
   const failedRequests = requests.filter(({ error }) => error !== undefined);
-  const limitedCount = requests.filter(({ isLimited }) => isLimited).length;
+  const limitedCount = requests.filter(({ isRateLimited: isLimited }) => isLimited).length;
   return {
     sent: requests.length,
     failed: failedRequests.length,
@@ -88,21 +88,21 @@ const FINAL_PHASE_DURATION_MS = 5000;
 export function endsRateLimited(requests: readonly FinishedRequest[]): boolean {
   const finalPhaseStart = (requests.at(-1)?.sentAt ?? 0) - FINAL_PHASE_DURATION_MS;
   const finalRequests = requests.filter(({ sentAt }) => sentAt >= finalPhaseStart);
-  return 2 * finalRequests.filter(({ isLimited }) => isLimited).length > finalRequests.length;
+  return 2 * finalRequests.filter(({ isRateLimited: isLimited }) => isLimited).length > finalRequests.length;
 }
 
 /** Calls a URL several times a second, without waiting for earlier answers, as a server's users would. */
-export class RequestLoad {
+export class HttpLoadGenerator {
   /** Without the query, which may hold a token. */
   readonly #label: string;
   readonly #url: URL;
   readonly #requests: Promise<FinishedRequest>[] = [];
   readonly #stopController = new AbortController();
   #timer: NodeJS.Timeout | undefined;
-  readonly #options: RequestLoadOptions;
+  readonly #options: HttpLoadOptions;
   readonly #intervalMs: number;
 
-  constructor(url: URL, options: RequestLoadOptions = {}) {
+  constructor(url: URL, options: HttpLoadOptions = {}) {
     this.#url = url;
     this.#options = options;
     this.#intervalMs = 1000 / (options.perSecond ?? DEFAULT_REQUESTS_PER_SECOND);
@@ -110,16 +110,16 @@ export class RequestLoad {
   }
 
   /** Waits until the URL answers, and then keeps calling it. @throws Failure if it does not in time; Cancelled */
-  async start(timeoutMs: number, { signal, step }: OperationContext): Promise<void> {
+  async start(timeoutMs: number, { signal, reportStep: step }: OperationContext): Promise<void> {
     step(text('Waiting for {0} to answer', this.#label));
     const probeUrl = async (): Promise<string | undefined> => {
       const request = await this.#send(signal);
       throwIfCancelled(signal);
-      return request.isLimited ? `status ${TOO_MANY_REQUESTS}` : request.error;
+      return request.isRateLimited ? `status ${TOO_MANY_REQUESTS}` : request.error;
     };
     const error = await poll(probeUrl, (requestError) => requestError === undefined, {
       timeoutMs,
-      everyMs: POLL_INTERVAL_MS,
+      intervalMs: POLL_INTERVAL_MS,
     });
     if (error !== undefined)
       throw new Failure(text('{0} did not answer within {1}', this.#label, formatDuration(timeoutMs)), {
@@ -148,7 +148,7 @@ export class RequestLoad {
     if (!earlyRecoverySignal || !(await Promise.all(latestRequests)).every(isAnsweredInTime)) {
       await waitWhile(() => earlyRecoverySignal?.aborted === false, {
         timeoutMs: EARLY_DEMOTION_GRACE_MS,
-        everyMs: POLL_INTERVAL_MS,
+        intervalMs: POLL_INTERVAL_MS,
       });
       await sleep((GOOD_REQUESTS_TO_RECOVER + 1) * this.#intervalMs);
     }
@@ -171,7 +171,7 @@ export class RequestLoad {
   async #send(cancelSignal: AbortSignal): Promise<FinishedRequest> {
     const sentAt = Date.now();
     const timeout = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-    const { headers = [], accepted = [] } = this.#options;
+    const { headers = [], acceptedStatuses: accepted = [] } = this.#options;
     let error: string | undefined;
     let isLimited = false;
     try {
@@ -190,6 +190,6 @@ export class RequestLoad {
         ? `no answer within ${formatExactDuration(REQUEST_TIMEOUT_MS)}`
         : errorMessage(cause) || 'no connection';
     }
-    return { sentAt, endedAt: Date.now(), error, isLimited };
+    return { sentAt, endedAt: Date.now(), error, isRateLimited: isLimited };
   }
 }

@@ -1,18 +1,22 @@
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import {
-  GLIDE,
-  IOREDIS,
-  NODE_REDIS,
-  PHPREDIS,
-  REDIS_PY,
-  STACK_EXCHANGE,
+  GLIDE_LIBRARY,
+  IOREDIS_LIBRARY,
+  NODE_REDIS_LIBRARY,
+  PHPREDIS_LIBRARY,
+  REDIS_PY_LIBRARY,
+  STACK_EXCHANGE_LIBRARY,
 } from '../../../topologies/connection-code/libraries/client-libraries';
 import type {
   ClientCatalogEntry,
   ClientLibrary,
 } from '../../../topologies/connection-code/libraries/client-library';
-import { GO_REDIS } from '../../../topologies/connection-code/libraries/go-library';
-import { JEDIS, LETTUCE, REDISSON } from '../../../topologies/connection-code/libraries/java-libraries';
+import { GO_REDIS_LIBRARY } from '../../../topologies/connection-code/libraries/go-library';
+import {
+  JEDIS_LIBRARY,
+  LETTUCE_LIBRARY,
+  REDISSON_LIBRARY,
+} from '../../../topologies/connection-code/libraries/java-libraries';
 import { bullQueueOf } from '../bullmq';
 import type { ClientFramework } from './framework';
 import {
@@ -45,16 +49,16 @@ export const CLIENT_FRAMEWORKS: readonly ClientFramework[] = [
 
 /** The known client libraries. The generated connection code uses their options too. */
 export const CLIENT_LIBRARIES: readonly ClientLibrary[] = [
-  GLIDE,
-  GO_REDIS,
-  IOREDIS,
-  JEDIS,
-  LETTUCE,
-  NODE_REDIS,
-  PHPREDIS,
-  REDIS_PY,
-  REDISSON,
-  STACK_EXCHANGE,
+  GLIDE_LIBRARY,
+  GO_REDIS_LIBRARY,
+  IOREDIS_LIBRARY,
+  JEDIS_LIBRARY,
+  LETTUCE_LIBRARY,
+  NODE_REDIS_LIBRARY,
+  PHPREDIS_LIBRARY,
+  REDIS_PY_LIBRARY,
+  REDISSON_LIBRARY,
+  STACK_EXCHANGE_LIBRARY,
 ];
 
 /**
@@ -70,50 +74,62 @@ export interface RecognizedClientStack {
 
 function matchesCatalogEntry(
   { libNamePattern, extraPatterns }: Pick<ClientCatalogEntry, 'libNamePattern' | 'extraPatterns'>,
-  program: ProgramImpact,
-  work: readonly string[],
+  program: ClientProgramImpact,
+  commands: readonly string[],
 ): boolean {
   const { name, command = '', library } = program;
   if (!libNamePattern.test(library)) return false;
   return (
     !extraPatterns ||
     extraPatterns.name?.test(name || command) === true ||
-    work.some((one) => extraPatterns.command?.test(one))
+    commands.some((one) => extraPatterns.command?.test(one))
   );
 }
 
-export function recognizeClientStack(program: ProgramImpact): RecognizedClientStack {
-  const { name, work = [], clients = [], missingWork = [], lostCommands = [], waited = [] } = program;
-  const lostWork = lostCommands.map(({ command }) => command);
-  const allWork = [...work, ...clients.flatMap((client) => client.work), ...missingWork, ...lostWork];
-  const stuckWork = waited.flatMap((one) => (one.on === 'oldMaster' && one.work) || []);
+export function recognizeClientStack(program: ClientProgramImpact): RecognizedClientStack {
+  const {
+    name,
+    work: commands = [],
+    clients = [],
+    missingWork: missingCommands = [],
+    lostCommands = [],
+    waited: stalledWorkloads = [],
+  } = program;
+  const lostCommandLabels = lostCommands.map(({ command }) => command);
+  const allCommands = [
+    ...commands,
+    ...clients.flatMap((client) => client.work),
+    ...missingCommands,
+    ...lostCommandLabels,
+  ];
+  const stuckCommands = stalledWorkloads.flatMap((one) => (one.on === 'oldMaster' && one.work) || []);
   // The process may have another client of the same library, of which the framework knows nothing.
-  const relevantWork = stuckWork.length > 0 ? stuckWork : allWork;
-  const matchesAmbiguously = ({ ambiguousMatch }: ClientFramework): boolean =>
-    ambiguousMatch !== undefined && matchesCatalogEntry(ambiguousMatch, program, relevantWork);
+  const relevantCommands = stuckCommands.length > 0 ? stuckCommands : allCommands;
+  const matchesAmbiguously = ({ possibleMatchPatterns: ambiguousMatch }: ClientFramework): boolean =>
+    ambiguousMatch !== undefined && matchesCatalogEntry(ambiguousMatch, program, relevantCommands);
   const isConfirmedByUniqueCommand = ({ uniqueCommand }: ClientFramework): boolean =>
     !uniqueCommand ||
-    relevantWork.length === 0 ||
-    [...allWork, ...stuckWork].some((one) => uniqueCommand.test(one));
+    relevantCommands.length === 0 ||
+    [...allCommands, ...stuckCommands].some((one) => uniqueCommand.test(one));
   const [framework, ...otherMatches] = CLIENT_FRAMEWORKS.filter(
     (one) =>
-      (matchesCatalogEntry(one, program, relevantWork) && isConfirmedByUniqueCommand(one)) ||
+      (matchesCatalogEntry(one, program, relevantCommands) && isConfirmedByUniqueCommand(one)) ||
       (one.title === program.builtWith && matchesAmbiguously(one)),
   );
   const library =
-    CLIENT_LIBRARIES.find((one) => matchesCatalogEntry(one, program, allWork)) ??
-    framework?.client ??
-    (program.library === '' && bullQueueOf(name) ? IOREDIS : undefined);
+    CLIENT_LIBRARIES.find((one) => matchesCatalogEntry(one, program, allCommands)) ??
+    framework?.clientLibrary ??
+    (program.library === '' && bullQueueOf(name) ? IOREDIS_LIBRARY : undefined);
   const lookalikes = framework
     ? otherMatches.filter(({ extraPatterns }) => extraPatterns === framework.extraPatterns)
     : CLIENT_FRAMEWORKS.filter(
-        (one) => matchesAmbiguously(one) || matchesCatalogEntry(one, program, relevantWork),
+        (one) => matchesAmbiguously(one) || matchesCatalogEntry(one, program, relevantCommands),
       );
   return { library, framework, lookalikeFrameworks: lookalikes };
 }
 
 /** The title of the framework or else the library of a program, if it has only one. */
-export function clientStackTitleOf(program: ProgramImpact): string | undefined {
+export function clientStackTitleOf(program: ClientProgramImpact): string | undefined {
   const { framework, library } = recognizeClientStack(program);
   if (framework) return framework.title;
   return library?.extraPatterns || (program.clients?.length ?? 0) > 1 ? undefined : library?.title;

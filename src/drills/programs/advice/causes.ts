@@ -1,5 +1,5 @@
 import { formatCount } from '../../../core/model/format';
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { fitsKeyPattern } from '../../../core/model/slots/key-names';
 import type { TopologyShape } from '../../../core/model/spec';
@@ -8,14 +8,14 @@ import type {
   ClientAdviceStep,
   ClientLibrary,
 } from '../../../topologies/connection-code/libraries/client-library';
-import { formatCountRange, formatWorkList } from '../program-impact';
+import { formatCommandList, formatCountRange } from '../program-impact';
 import type { ClientAdviceContext } from './failed-clients';
 import {
   clientTracksMaster,
   explainWaitsOutsideClient,
-  silentOldMasterFixes,
   TRACKS_MASTER_BUT_STUCK_REASON,
   toExplanationOnlyFixes,
+  unresponsiveOldMasterFixes,
 } from './waiting-advice';
 
 /** Returns the causes of a program's failure, each with the code for its client library that fixes it. */
@@ -33,17 +33,17 @@ export function findClientFixes(client: ClientAdviceContext): ClientAdviceStep[]
   if (ending === 'disconnected') return [...generalFixes, disconnectionFix(client)];
   if (errorCode === 'READONLY' || errorCode === 'MOVED')
     return [...generalFixes, ...crashFixes(client), ...wrongNodeFixes(client)];
-  const silentMasterAdvice = silentOldMasterFixes(client);
+  const unresponsiveMasterAdvice = unresponsiveOldMasterFixes(client);
   // The advice of `connectionStateFixes` is a guess. If there is code for a certain cause, the guess is shown only as a
   // detail.
-  const isDetail = silentMasterAdvice.some(({ line }) => line);
+  const isDetail = unresponsiveMasterAdvice.some(({ line }) => line);
   return [
     ...generalFixes,
-    ...silentMasterAdvice,
+    ...unresponsiveMasterAdvice,
     ...(ending === 'stopped'
       ? program.stuckLocks
-        ? otherStoppedWorkFixes(program)
-        : [stoppedWorkFix(program)]
+        ? otherStoppedWorkloadFixes(program)
+        : [stoppedWorkloadFix(program)]
       : []),
     ...(errorCode ? [refusalFix(errorCode, node ?? '?', library)] : []),
     ...(program.stuckLocks ? [] : connectionStateFixes(program, errorCode)).map((fix) => ({
@@ -53,7 +53,7 @@ export function findClientFixes(client: ClientAdviceContext): ClientAdviceStep[]
   ];
 }
 
-function stuckLockFixes({ stuckLocks = [] }: ProgramImpact): ClientAdviceStep[] {
+function stuckLockFixes({ stuckLocks = [] }: ClientProgramImpact): ClientAdviceStep[] {
   const blockedKeys = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? key : [])).join(', ');
   const heldKeys = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? [] : key)).join(', ');
   return toExplanationOnlyFixes(
@@ -71,21 +71,24 @@ function stuckLockFixes({ stuckLocks = [] }: ProgramImpact): ClientAdviceStep[] 
 }
 
 /** The traffic does not show which work a lock guards. */
-function otherStoppedWorkFixes({ missingWork = [], stuckLocks = [] }: ProgramImpact): ClientAdviceStep[] {
-  const otherWork = missingWork.filter(
-    (work) => !stuckLocks.some(({ key }) => fitsKeyPattern(key, work.split(' ')[1] ?? '')),
+function otherStoppedWorkloadFixes({
+  missingWork: missingCommands = [],
+  stuckLocks = [],
+}: ClientProgramImpact): ClientAdviceStep[] {
+  const otherCommands = missingCommands.filter(
+    (commandLabel) => !stuckLocks.some(({ key }) => fitsKeyPattern(key, commandLabel.split(' ')[1] ?? '')),
   );
   return toExplanationOnlyFixes(
-    otherWork.length > 0 &&
+    otherCommands.length > 0 &&
       text(
         'it also no longer sends {0}. If that work does not need the lock, check whether its task still runs.',
-        otherWork.join(', '),
+        otherCommands.join(', '),
       ),
   );
 }
 
 /** Other programs that happen to be idle were not meant to be judged. */
-const idleProgramFixes = ({ outcome, stillRunning }: ProgramImpact): ClientAdviceStep[] =>
+const idleProgramFixes = ({ outcome, stillRunning }: ClientProgramImpact): ClientAdviceStep[] =>
   toExplanationOnlyFixes(
     outcome === 'idle' &&
       stillRunning &&
@@ -104,18 +107,21 @@ function wrongNodeFixes(client: ClientAdviceContext): ClientAdviceStep[] {
   // This library keeps its connection after a timeout.
   // So even as a Sentinel or cluster client, it needs more code to leave a frozen master.
   const needsTimeoutFix = library?.keepsConnectionOnTimeout && shape !== 'replication';
-  const addressFix = fixedAddressFix(library, shape);
-  const timeoutFixes = needsTimeoutFix ? silentOldMasterFixes(client) : [];
-  return [addressFix, ...timeoutFixes.map((fix) => ({ ...fix, failure: fix.failure && addressFix.failure }))];
+  const addressFix = staticAddressFix(library, shape);
+  const timeoutFixes = needsTimeoutFix ? unresponsiveOldMasterFixes(client) : [];
+  return [
+    addressFix,
+    ...timeoutFixes.map((fix) => ({ ...fix, failureKind: fix.failureKind && addressFix.failureKind })),
+  ];
 }
 
 function refusalFix(errorCode: string, node: string, library: ClientLibrary | undefined): ClientAdviceStep {
   if (errorCode !== 'NOSCRIPT') return { why: explainRefusal(errorCode, node) };
   return {
     why: text('the new master does not have the program’s script.'),
-    how: library?.script ? undefined : text('Send the script again after a NOSCRIPT error.'),
-    line: library?.script,
-    failure: 'script',
+    instruction: library?.runScriptCode ? undefined : text('Send the script again after a NOSCRIPT error.'),
+    line: library?.runScriptCode,
+    failureKind: 'script',
   };
 }
 
@@ -164,30 +170,40 @@ const CACHEABLE_READ_PATTERN = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
 
 /** Work can also be missing because a new connection lacks what the program had set on the old one. */
 function connectionStateFixes(
-  { missingWork = [], changedWork = [], ending, cutShort, suspectedError }: ProgramImpact,
+  {
+    missingWork: missingCommands = [],
+    changedWork: degradedWorkloads = [],
+    ending,
+    cutShort,
+    suspectedError,
+  }: ClientProgramImpact,
   errorCode: string | undefined,
 ): ClientAdviceStep[] {
-  if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
-  const workInOtherDatabases = missingWork.filter((work) => / \(database \d+\)$/.test(work));
+  if (missingCommands.length === 0 || cutShort || ending === 'silent') return [];
+  const commandsInOtherDatabases = missingCommands.filter((commandLabel) =>
+    / \(database \d+\)$/.test(commandLabel),
+  );
   return toExplanationOnlyFixes(
-    workInOtherDatabases.length > 0 &&
+    commandsInOtherDatabases.length > 0 &&
       (errorCode === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(errorCode)) &&
       text(
         '{0} may have continued in database 0, where every new connection starts. If the program sends SELECT itself, put the database into the client’s options or URL instead.',
-        formatWorkList(workInOtherDatabases),
+        formatCommandList(commandsInOtherDatabases),
       ),
     ending === 'stopped' &&
       suspectedError !== undefined &&
       text('since the fault, some of its commands get {0} errors.', suspectedError),
-    changedWork.some(({ work, change }) => change === 'silent' && work.includes(' __key')) &&
+    degradedWorkloads.some(
+      ({ work: commandLabel, change }) => change === 'silent' && commandLabel.includes(' __key'),
+    ) &&
       text(
         'CONFIG SET is not replicated, so the new master may not send keyspace notifications. Set notify-keyspace-events on every node.',
       ),
     ending !== 'refused' &&
-      missingWork.every((work) => CACHEABLE_READ_PATTERN.test(work)) &&
+      missingCommands.every((commandLabel) => CACHEABLE_READ_PATTERN.test(commandLabel)) &&
       text(
         'if it caches {0} with CLIENT TRACKING, it may be serving stale values. After each reconnect, empty the cache and turn tracking on again.',
-        formatWorkList(missingWork),
+        formatCommandList(missingCommands),
       ),
   );
 }
@@ -210,8 +226,8 @@ function disconnectionFix({
         : text(
             'it has exited, or has stopped trying to reconnect. Handle connection errors, and never stop reconnecting.',
           ),
-      line: library?.endpoint?.reconnect ?? library?.reconnect,
-      failure: 'exit',
+      line: library?.endpointReconnectCode?.reconnect ?? library?.reconnect,
+      failureKind: 'exit',
     };
   return {
     why: stillRunning
@@ -223,12 +239,12 @@ function disconnectionFix({
           'it has exited, or uses the fixed address of a node that is no longer master. If it has exited, handle its connection errors. If it also uses a single address in production, run the drill with the program connected through an endpoint.',
         ),
     line: library?.reconnect,
-    failure: 'exit',
+    failureKind: 'exit',
   };
 }
 
 /** Lists the commands that a program lost, so that heartbeats can be told from jobs. */
-function lostCommandFixes({ lostCommands = [] }: ProgramImpact): ClientAdviceStep[] {
+function lostCommandFixes({ lostCommands = [] }: ClientProgramImpact): ClientAdviceStep[] {
   const certainlyLost = joinTexts(
     lostCommands
       .filter(({ certain }) => certain > 0)
@@ -250,19 +266,24 @@ function lostCommandFixes({ lostCommands = [] }: ProgramImpact): ClientAdviceSte
 }
 
 function readOnlyFix(library: ClientLibrary | undefined): ClientAdviceStep {
-  const line = library?.endpoint?.readOnly ?? library?.endpoint?.onReadOnly;
+  const line =
+    library?.endpointReconnectCode?.readOnlyErrorOption ??
+    library?.endpointReconnectCode?.readOnlyHandlerCode;
   return {
     why: text('it keeps its connection to the old master, which is a replica now.'),
-    how: line ? undefined : text('Reconnect after a READONLY error.'),
+    instruction: line ? undefined : text('Reconnect after a READONLY error.'),
     line,
-    failure: 'readOnly',
+    failureKind: 'readOnly',
   };
 }
 
-function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): ClientAdviceStep {
+function stoppedWorkloadFix({
+  refusals,
+  missingWork: missingCommands = [],
+}: ClientProgramImpact): ClientAdviceStep {
   // Other work may have met READONLY later, and got over it.
-  const isConsumer = missingWork.some((work) =>
-    KNOWN_BLOCKING_COMMANDS.has(work.replace(/ .*/, '').toLowerCase()),
+  const isConsumer = missingCommands.some((commandLabel) =>
+    KNOWN_BLOCKING_COMMANDS.has(commandLabel.replace(/ .*/, '').toLowerCase()),
   );
   const lastRefusal =
     (isConsumer && refusals.findLast(({ code }) => code === 'UNBLOCKED')) || refusals.at(-1);
@@ -272,22 +293,25 @@ function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): ClientAd
         'it has stopped after the error {0}. Treat that like a lost connection, and reconnect.',
         lastRefusal.code,
       ),
-      failure: 'stopped',
+      failureKind: 'stopped',
     };
-  if (missingWork.length > 0 && missingWork.every((work) => /^[PS]?SUBSCRIBE /.test(work)))
+  if (
+    missingCommands.length > 0 &&
+    missingCommands.every((commandLabel) => /^[PS]?SUBSCRIBE /.test(commandLabel))
+  )
     return {
       why: text(
         'it has not sent {0} again. Subscribe to all channels after each reconnect.',
-        formatWorkList(missingWork),
+        formatCommandList(missingCommands),
       ),
     };
   return {
-    failure: isConsumer ? 'stopped' : undefined,
+    failureKind: isConsumer ? 'stopped' : undefined,
     why:
-      missingWork.length > 0
+      missingCommands.length > 0
         ? text(
             'the part of the program that sends {0} has stopped; only its log can tell why. If an error ended it, catch that in its loop or task, retry, and let its client reconnect.',
-            formatWorkList(missingWork),
+            formatCommandList(missingCommands),
           )
         : text(
             'a part of the program has stopped. Catch connection errors where the program waits for data, and retry.',
@@ -295,7 +319,7 @@ function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): ClientAd
   };
 }
 
-function fixedAddressFix(library: ClientLibrary | undefined, shape: TopologyShape): ClientAdviceStep {
+function staticAddressFix(library: ClientLibrary | undefined, shape: TopologyShape): ClientAdviceStep {
   if (shape === 'replication')
     return {
       why: text(
@@ -306,14 +330,14 @@ function fixedAddressFix(library: ClientLibrary | undefined, shape: TopologyShap
   return shape === 'sentinel'
     ? {
         why: text('it uses the fixed address of the old master.'),
-        how: text('Let it ask the sentinels for the master.'),
+        instruction: text('Let it ask the sentinels for the master.'),
         line,
-        failure: 'fixedSentinel',
+        failureKind: 'fixedSentinel',
       }
     : {
         why: text('it does not follow the cluster’s redirections.'),
-        how: text('Use a cluster client.'),
+        instruction: text('Use a cluster client.'),
         line,
-        failure: 'fixedCluster',
+        failureKind: 'fixedCluster',
       };
 }

@@ -1,4 +1,4 @@
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import type { TopologyShape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import type {
@@ -8,24 +8,24 @@ import type {
 } from '../../../topologies/connection-code/libraries/client-library';
 import {
   type ClientFailureKind,
-  isSilentMasterFailure,
+  isUnresponsiveMasterFailure,
 } from '../../../topologies/connection-code/libraries/failure-kinds';
 import { type ClientAdviceContext, longestBlockingSeconds } from './failed-clients';
-import { OLD_MASTER_SILENT_REASON, silentMasterFailureKindOf } from './waiting-advice';
+import { OLD_MASTER_UNRESPONSIVE_REASON, unresponsiveMasterFailureKindOf } from './waiting-advice';
 
 /** One setting of a framework, and where it goes. */
 export interface FrameworkSetting {
-  readonly how: Text;
+  readonly instruction: Text;
   /**
    * Returns the setting's code, given the longest wait of the program's blocking commands in seconds, or 0. Omitted if
    * no fix is known.
    */
-  readonly line?: (waitSeconds: number) => string;
+  readonly snippet?: (waitSeconds: number) => string;
   /**
    * Whether to advise the setting. False if the traffic shows that it is in effect, or that the program has no use for
    * it.
    */
-  readonly isNeeded?: (program: ProgramImpact, shape: TopologyShape) => boolean;
+  readonly isNeeded?: (program: ClientProgramImpact, shape: TopologyShape) => boolean;
 }
 
 /**
@@ -34,21 +34,21 @@ export interface FrameworkSetting {
  */
 export interface ClientFramework extends ClientCatalogEntry {
   /** The client library that the framework uses, if that library does not report its name. */
-  readonly client?: ClientLibrary;
+  readonly clientLibrary?: ClientLibrary;
   /**
    * Says which client to change, if the program creates the client itself. The client's code is then advised where
    * `settingsByFailure` has none.
    */
   readonly clientInstruction?: Text;
   /** Traffic that may come from the framework or from its plain client. Such a program gets the advice for both. */
-  readonly ambiguousMatch?: Pick<ClientCatalogEntry, 'libNamePattern' | 'extraPatterns'>;
+  readonly possibleMatchPatterns?: Pick<ClientCatalogEntry, 'libNamePattern' | 'extraPatterns'>;
   /**
    * A command that only this framework sends, if another library has the same signs. A program that does not send it
    * only gets this framework as a lookalike.
    */
   readonly uniqueCommand?: RegExp;
   /** Whether its settings for a silent master also fix its subscriptions. */
-  readonly silentMasterFixCoversSubscriptions?: boolean;
+  readonly unresponsiveMasterFixCoversSubscriptions?: boolean;
   readonly settingsByFailure: Readonly<
     Partial<Record<ClientFailureKind, FrameworkSetting | readonly FrameworkSetting[]>>
   >;
@@ -65,21 +65,22 @@ export function frameworkFixes(
     return candidateSettings.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
   };
   /** The failure under which the framework lists the setting for a fix of its client. */
-  const frameworkFailureOf = ({ failure }: ClientAdviceStep): ClientFailureKind | undefined => {
-    const isCoveredBySilentMasterFix =
-      failure === 'blocking' || (failure === 'subscription' && framework.silentMasterFixCoversSubscriptions);
-    return isCoveredBySilentMasterFix ? silentMasterFailureKindOf(program, shape) : failure;
+  const frameworkFailureOf = ({ failureKind: failure }: ClientAdviceStep): ClientFailureKind | undefined => {
+    const isCoveredByUnresponsiveMasterFix =
+      failure === 'blocking' ||
+      (failure === 'subscription' && framework.unresponsiveMasterFixCoversSubscriptions);
+    return isCoveredByUnresponsiveMasterFix ? unresponsiveMasterFailureKindOf(program, shape) : failure;
   };
   const waitSeconds = longestBlockingSeconds(program);
   const settings = [...new Set(clientFixes.map(frameworkFailureOf))].flatMap((failure) => {
-    const why = isSilentMasterFailure(failure)
-      ? OLD_MASTER_SILENT_REASON
-      : clientFixes.find((fix) => fix.failure === failure)?.why;
-    return settingsFor(failure).map(({ how, line }, i) => ({
+    const why = isUnresponsiveMasterFailure(failure)
+      ? OLD_MASTER_UNRESPONSIVE_REASON
+      : clientFixes.find((fix) => fix.failureKind === failure)?.why;
+    return settingsFor(failure).map(({ instruction: how, snippet: line }, i) => ({
       why: i === 0 ? why : undefined,
-      how,
+      instruction: how,
       line: line?.(waitSeconds),
-      failure,
+      failureKind: failure,
     }));
   });
   return {
@@ -95,9 +96,9 @@ export function withoutClientCode(
 ): ClientAdviceStep[] {
   const instruction = text('No setting of {0} is known to cure this.', title);
   const isFirstForFailure = (fix: ClientAdviceStep): boolean =>
-    fixes.find(({ failure }) => failure === fix.failure) === fix;
+    fixes.find(({ failureKind: failure }) => failure === fix.failureKind) === fix;
   return fixes.flatMap((fix): ClientAdviceStep[] => {
-    if (!fix.failure || !fix.line) return [fix];
-    return isFirstForFailure(fix) ? [{ why: fix.why, how: instruction }] : [];
+    if (!fix.failureKind || !fix.line) return [fix];
+    return isFirstForFailure(fix) ? [{ why: fix.why, instruction }] : [];
   });
 }

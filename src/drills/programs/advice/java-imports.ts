@@ -1,13 +1,17 @@
 // The catalog's lines have no imports, because connection code puts them into the middle of its own statements.
-import { JEDIS, LETTUCE, REDISSON } from '../../../topologies/connection-code/libraries/java-libraries';
+import {
+  JEDIS_LIBRARY,
+  LETTUCE_LIBRARY,
+  REDISSON_LIBRARY,
+} from '../../../topologies/connection-code/libraries/java-libraries';
 
 const CLASSES_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
-  [JEDIS.title]: [
+  [JEDIS_LIBRARY.title]: [
     'redis.clients.jedis.RedisClusterClient',
     'redis.clients.jedis.RedisSentinelClient',
     'redis.clients.jedis.exceptions.JedisDataException',
   ],
-  [LETTUCE.title]: [
+  [LETTUCE_LIBRARY.title]: [
     'io.lettuce.core.RedisCommandTimeoutException',
     'io.lettuce.core.RedisConnectionException',
     'io.lettuce.core.RedisReadOnlyException',
@@ -18,7 +22,7 @@ const CLASSES_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
     'io.lettuce.core.masterreplica.MasterReplica',
     'java.time.Duration',
   ],
-  [REDISSON.title]: [
+  [REDISSON_LIBRARY.title]: [
     'io.netty.buffer.ByteBuf',
     'io.netty.channel.Channel',
     'io.netty.channel.ChannelHandlerContext',

@@ -1,4 +1,4 @@
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import type { TopologyShape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { distinctBy } from '../../../core/model/util/collections';
@@ -19,11 +19,11 @@ import { indirectOptionFixes, keyPrefixRemarks, wrappedClientCaveats } from './u
 
 /** What to change in a program. */
 export interface ProgramAdvice {
-  readonly what: Text;
+  readonly message: Text;
   /** The text for a short report, in which it follows the program's other advice. Undefined for a detail. */
-  readonly brief: Text | undefined;
+  readonly shortMessage: Text | undefined;
   /** The code to copy, if the program's library is known and has some. It may have several lines. */
-  readonly code: readonly { readonly library: string; readonly line: string }[];
+  readonly snippets: readonly { readonly library: string; readonly line: string }[];
 }
 
 /** A fix with the sentences that accompany its code. */
@@ -35,9 +35,9 @@ interface WordedAdviceStep extends Pick<ClientAdviceStep, 'why' | 'line' | 'isDe
 
 /** Returns the advice that fixes the failures of one program. */
 export function adviceForProgram(
-  program: ProgramImpact,
+  program: ClientProgramImpact,
   shape: TopologyShape,
-  allPrograms: readonly ProgramImpact[] = [program],
+  allPrograms: readonly ClientProgramImpact[] = [program],
 ): ProgramAdvice[] {
   const programLabel = programSentenceSubject(program, allPrograms);
   const allSteps = splitByFailedClient(program).flatMap((client) =>
@@ -57,16 +57,16 @@ export function adviceForProgram(
     // Further code follows from the first cause.
     const brief = step === mainCause || !line ? fullText : joinSentences();
     return {
-      what: fullText,
-      brief: isDetail ? undefined : brief,
-      code: step.title && line ? [{ library: step.title, line: withJavaImports(step.title, line) }] : [],
+      message: fullText,
+      shortMessage: isDetail ? undefined : brief,
+      snippets: step.title && line ? [{ library: step.title, line: withJavaImports(step.title, line) }] : [],
     };
   });
 }
 
 /** The advice for a program that is built with these entries of the catalog. */
 export function adviceStepsFor(
-  program: ProgramImpact,
+  program: ClientProgramImpact,
   shape: TopologyShape,
   { library, framework, lookalikeFrameworks }: RecognizedClientStack,
 ): WordedAdviceStep[] {
@@ -114,7 +114,10 @@ const toFrameworkStep = (fix: ClientAdviceStep, framework: ClientFramework): Wor
   why: fix.why,
   line: fix.line,
   title: framework.title,
-  sentences: [...(fix.how ? [fix.how] : []), ...(fix.line ? untestedRemarks(fix, framework) : [])],
+  sentences: [
+    ...(fix.instruction ? [fix.instruction] : []),
+    ...(fix.line ? untestedRemarks(fix, framework) : []),
+  ],
 });
 
 function stepsWithoutFramework(
@@ -146,10 +149,10 @@ function toClientSteps(
 ): WordedAdviceStep[] {
   const firstWithCode = fixes.find(({ line }) => line);
   return fixes.flatMap((fix): WordedAdviceStep[] => {
-    const { why, how, line, failure, isDetail } = fix;
+    const { why, instruction: how, line, failureKind: failure, isDetail } = fix;
     if (!library || !line) {
       const hasNoCode =
-        library && how && failure && !fixes.some((one) => one.failure === failure && one.line);
+        library && how && failure && !fixes.some((one) => one.failureKind === failure && one.line);
       const noCodeSentences = hasNoCode && why ? [text('No code for {0} is known.', library.title)] : [];
       return [{ why, isDetail, sentences: [...(how ? [how] : []), ...noCodeSentences] }];
     }
@@ -168,8 +171,11 @@ function toClientSteps(
   });
 }
 
-function defaultInstruction({ line, failure }: ClientAdviceStep, { endpoint }: ClientLibrary): Text {
-  if (line === endpoint?.onTimeout || line === endpoint?.onReadOnly)
+function defaultInstruction(
+  { line, failureKind: failure }: ClientAdviceStep,
+  { endpointReconnectCode: endpoint }: ClientLibrary,
+): Text {
+  if (line === endpoint?.timeoutHandlerCode || line === endpoint?.readOnlyHandlerCode)
     return text('Add this where the program catches errors from commands.');
   if (failure === 'script') return text('Call the script like this.');
   return line?.startsWith('client.')
@@ -177,14 +183,22 @@ function defaultInstruction({ line, failure }: ClientAdviceStep, { endpoint }: C
     : text('Add this to the options of its client.');
 }
 
-const untestedRemarks = ({ failure }: ClientAdviceStep, { title, tested }: ClientCatalogEntry): Text[] =>
-  failure && tested?.fixedFailures.includes(failure) ? [] : [text('This was not tested with {0}.', title)];
+const untestedRemarks = (
+  { failureKind: failure }: ClientAdviceStep,
+  { title, tested }: ClientCatalogEntry,
+): Text[] =>
+  failure && tested?.failuresWithTestedCode.includes(failure)
+    ? []
+    : [text('This was not tested with {0}.', title)];
 
 const compareDetailsLast = (a: ProgramAdvice, b: ProgramAdvice): number =>
-  Number(!a.brief) - Number(!b.brief);
+  Number(!a.shortMessage) - Number(!b.shortMessage);
 
 /** Returns the advice that fixes the failures of all programs, and says how to tell the programs apart. */
-export function adviceForPrograms(programs: readonly ProgramImpact[], shape: TopologyShape): ProgramAdvice[] {
+export function adviceForPrograms(
+  programs: readonly ClientProgramImpact[],
+  shape: TopologyShape,
+): ProgramAdvice[] {
   const unnamedPrograms = programs.filter(isUnnamedProgram);
   const nameOptions = new Set(
     unnamedPrograms.map((one) => recognizeClientStack(one).library?.name ?? 'CLIENT SETNAME'),
@@ -208,14 +222,14 @@ export function adviceForPrograms(programs: readonly ProgramImpact[], shape: Top
         programSentenceSubject(program, programs),
       );
       return [
-        { what: sameChangeMessage, brief: sameChangeMessage, code: [] },
-        ...advice.filter(({ code }) => code.length === 0),
+        { message: sameChangeMessage, shortMessage: sameChangeMessage, snippets: [] },
+        ...advice.filter(({ snippets: code }) => code.length === 0),
       ];
     }),
-    ...(unnamedPrograms.length > 0 ? [{ what: namingAdvice, brief: undefined, code: [] }] : []),
+    ...(unnamedPrograms.length > 0 ? [{ message: namingAdvice, shortMessage: undefined, snippets: [] }] : []),
   ];
 }
 
 /** The code of a piece of advice, as lines of plain text. */
-export const adviceCodeLines = ({ code }: ProgramAdvice): string[] =>
+export const adviceCodeLines = ({ snippets: code }: ProgramAdvice): string[] =>
   code.flatMap(({ line }) => line.split('\n'));

@@ -1,8 +1,8 @@
 // Spring Boot creates the Lettuce client itself, so its users cannot add Lettuce's lines.
 
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { text } from '../../../core/model/text';
-import { LETTUCE } from '../../../topologies/connection-code/libraries/java-libraries';
+import { LETTUCE_LIBRARY } from '../../../topologies/connection-code/libraries/java-libraries';
 import {
   SPRING_WATCHDOG_BEAN_CODE,
   springMasterWatchdogBean,
@@ -30,53 +30,55 @@ const ADD_BEAN_INSTRUCTION = text('Add this bean, which reopens all connections,
 /** @param lines for Lettuce. The timeout is always among them: without it, Lettuce waits 60 s for a frozen node */
 const applicationPropertiesSetting = (...lines: string[]): FrameworkSetting => ({
   // Older versions silently ignore read-from.
-  how: lines.includes(LETTUCE.leaveOldMasterCode.sentinel)
+  instruction: lines.includes(LETTUCE_LIBRARY.leaveOldMasterCode.sentinel)
     ? text('Set this in application.properties. Before Boot 3.5, or in your own factory, call readFrom.')
     : text('Set this in application.properties, or in your own factory bean.'),
-  line: (waitSeconds) =>
-    [...lines, LETTUCE.blocking.timeout(Math.max(1, waitSeconds))]
+  snippet: (waitSeconds) =>
+    [...lines, LETTUCE_LIBRARY.blockingCommands.timeout(Math.max(1, waitSeconds))]
       .flatMap(springPropertiesForLettuceCode)
       .join('\n'),
 });
 
 const createSendsCommandTest =
   (command: RegExp) =>
-  ({ work = [], clients = [] }: ProgramImpact): boolean =>
-    [...work, ...clients.flatMap((client) => client.work)].some((one) => command.test(one));
+  ({ work: commandLabels = [], clients = [] }: ClientProgramImpact): boolean =>
+    [...commandLabels, ...clients.flatMap((client) => client.work)].some((one) => command.test(one));
 
 const sendsSubscribe = createSendsCommandTest(/^P?SUBSCRIBE/);
 
 /** Listeners and indexed sessions connect while the application starts, and an error then ends it. */
 const STARTUP_TIMEOUT_CAVEAT: FrameworkSetting = {
-  how: text('The timeout also limits connecting: raise it if a busy JVM then fails to start.'),
+  instruction: text('The timeout also limits connecting: raise it if a busy JVM then fails to start.'),
   isNeeded: sendsSubscribe,
 };
 
 const RESUBSCRIBE_SETTING: FrameworkSetting = {
-  how: text('Add this bean, which subscribes again. Messages sent until then are lost.'),
-  line: () => SUBSCRIPTION_WATCHDOG_BEAN,
+  instruction: text('Add this bean, which subscribes again. Messages sent until then are lost.'),
+  snippet: () => SUBSCRIPTION_WATCHDOG_BEAN,
 };
 
 /** In a cluster, chance decides whether a subscription is on the node that fails. */
-const hasUnaffectedSubscription = (program: ProgramImpact): boolean =>
+const hasUnaffectedSubscription = (program: ClientProgramImpact): boolean =>
   sendsSubscribe(program) &&
   program.waited?.some(({ kind, on }) => kind === 'subscription' && on === 'oldMaster') === false;
 
 /** Spring sends CONFIG SET only when it starts, and a replica does not inherit the setting. */
 const KEYSPACE_EVENTS_SETTING: FrameworkSetting = {
-  how: text('The bean does not turn on key events: set notify-keyspace-events on every server.'),
+  instruction: text('The bean does not turn on key events: set notify-keyspace-events on every server.'),
   isNeeded: createSendsCommandTest(/^P?SUBSCRIBE (?:__key|spring:session)/),
 };
 
 const STREAM_LISTENER_SETTING: FrameworkSetting = {
-  how: text('Register each stream listener with a StreamReadRequest that has this, or an error ends it.'),
-  line: () => '.cancelOnError(error -> false)',
+  instruction: text(
+    'Register each stream listener with a StreamReadRequest that has this, or an error ends it.',
+  ),
+  snippet: () => '.cancelOnError(error -> false)',
   isNeeded: createSendsCommandTest(/^XREAD/),
 };
 
 const settingsToLeaveOldMaster = (topologyShape: 'sentinel' | 'cluster'): FrameworkSetting[] => [
   {
-    ...applicationPropertiesSetting(LETTUCE.leaveOldMasterCode[topologyShape]),
+    ...applicationPropertiesSetting(LETTUCE_LIBRARY.leaveOldMasterCode[topologyShape]),
     isNeeded: (program, shape) => !clientTracksMaster(program, shape),
   },
   { ...applicationPropertiesSetting(), isNeeded: clientTracksMaster },
@@ -86,8 +88,8 @@ const settingsToLeaveOldMaster = (topologyShape: 'sentinel' | 'cluster'): Framew
 
 const settingsToFollowMaster = (topologyShape: 'sentinel' | 'cluster'): FrameworkSetting[] => [
   applicationPropertiesSetting(
-    LETTUCE.followMasterCode[topologyShape],
-    LETTUCE.leaveOldMasterCode[topologyShape],
+    LETTUCE_LIBRARY.followMasterCode[topologyShape],
+    LETTUCE_LIBRARY.leaveOldMasterCode[topologyShape],
   ),
   STARTUP_TIMEOUT_CAVEAT,
   { ...RESUBSCRIBE_SETTING, isNeeded: sendsSubscribe },
@@ -99,10 +101,10 @@ export const SPRING_BOOT: ClientFramework = {
   title: 'Spring Boot',
   libNamePattern: /^lettuce\(.*spring/i,
   // Version 3 never names itself, and version 4 does not under Sentinel.
-  ambiguousMatch: { libNamePattern: /^lettuce/i },
+  possibleMatchPatterns: { libNamePattern: /^lettuce/i },
   tested: {
     version: '3.5 and 4.2',
-    fixedFailures: [
+    failuresWithTestedCode: [
       'silentEndpoint',
       'subscription',
       'readOnly',
@@ -113,17 +115,17 @@ export const SPRING_BOOT: ClientFramework = {
       'stopped',
     ],
   },
-  client: LETTUCE,
+  clientLibrary: LETTUCE_LIBRARY,
   settingsByFailure: {
     silentEndpoint: [
       applicationPropertiesSetting(),
       STARTUP_TIMEOUT_CAVEAT,
-      { how: ADD_BEAN_INSTRUCTION, line: () => springMasterWatchdogBean('redis.ping();') },
+      { instruction: ADD_BEAN_INSTRUCTION, snippet: () => springMasterWatchdogBean('redis.ping();') },
       STREAM_LISTENER_SETTING,
     ],
     subscription: [RESUBSCRIBE_SETTING, KEYSPACE_EVENTS_SETTING],
     readOnly: [
-      { how: ADD_BEAN_INSTRUCTION, line: () => SPRING_WATCHDOG_BEAN_CODE },
+      { instruction: ADD_BEAN_INSTRUCTION, snippet: () => SPRING_WATCHDOG_BEAN_CODE },
       KEYSPACE_EVENTS_SETTING,
       STREAM_LISTENER_SETTING,
     ],

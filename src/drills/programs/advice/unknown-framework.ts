@@ -1,6 +1,6 @@
 // Traffic shows the client, but not who has created it: the program, or a library that the catalog does not have.
 
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { type Text, text } from '../../../core/model/text';
 import type {
   ClientAdviceStep,
@@ -17,7 +17,9 @@ export function indirectOptionFixes(
   if (program.via !== 'endpoint') return [];
   return (library?.indirectOptions ?? []).flatMap(({ optionPattern, how, line }) => {
     const optionFix = fixes.find((fix) => fix.line && optionPattern.test(fix.line));
-    return optionFix?.line ? [{ how, line: line(optionFix.line), failure: optionFix.failure }] : [];
+    return optionFix?.line
+      ? [{ instruction: how, line: line(optionFix.line), failureKind: optionFix.failureKind }]
+      : [];
   });
 }
 
@@ -43,10 +45,14 @@ const GENERIC_KEY_PREFIX =
  * Names the namespace of the scripts and queues that have failed, if they have just one. Programs mostly leave such work
  * to a library, whereas the prefix of an ordinary key is usually their own.
  */
-export function keyPrefixRemarks({ waited = [], missingWork = [], work = [] }: ProgramImpact): Text[] {
-  const failedWork = [...waited.flatMap((one) => one.work ?? []), ...missingWork];
+export function keyPrefixRemarks({
+  waited: stalledWorkloads = [],
+  missingWork: missingCommands = [],
+  work: commands = [],
+}: ClientProgramImpact): Text[] {
+  const failedCommands = [...stalledWorkloads.flatMap((one) => one.work ?? []), ...missingCommands];
   const [prefix, secondPrefix] = new Set(
-    (failedWork.length > 0 ? failedWork : work)
+    (failedCommands.length > 0 ? failedCommands : commands)
       .flatMap((one) => (SCRIPT_PREFIX.exec(one) ?? QUEUE_PREFIX.exec(one))?.[1] ?? [])
       .filter((word) => !GENERIC_KEY_PREFIX.test(word)),
   );

@@ -8,9 +8,9 @@ import {
   type ForwardedReply,
   LATE_REPLY_TOLERANCE_MS,
 } from '../../forwarder/exchange';
-import { CLIENT_LINGER_DURATION_MS } from '../work/dropped-writes';
-import { isServerStateError } from '../work/reply-stats';
-import { SUBSCRIBE_WORK_KIND } from '../work/work-kinds';
+import { SUBSCRIBE_COMMAND_KIND } from '../workloads/command-kinds';
+import { CLIENT_LINGER_DURATION_MS } from '../workloads/dropped-writes';
+import { isServerStateError } from '../workloads/reply-stats';
 import { ConnectionLostWrites } from './forwarded-losses';
 import { connectionLibraryOf, type ProgramWorkload, TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
@@ -48,9 +48,9 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       connection.lastWorkloadLookup = undefined;
       trafficLog.programRegistry.release(connection);
       // Its subscriptions go on, and their messages must still count for the program that made them.
-      for (const [key, { program, workload }] of connection.work)
-        if (workload.kind === SUBSCRIBE_WORK_KIND) program.connections.add(connection);
-        else connection.work.delete(key);
+      for (const [key, { program, workload }] of connection.workloadsByKey)
+        if (workload.kind === SUBSCRIBE_COMMAND_KIND) program.connections.add(connection);
+        else connection.workloadsByKey.delete(key);
     }
     if (library) connection.library = printableKey(library);
     if (libraryVersion) connection.libraryVersion = printableKey(libraryVersion);
@@ -62,9 +62,9 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       );
     if (command.key !== undefined) connection.lastKeyedCommand = command;
     trafficLog.behaviorTracker.add(connection.name, command);
-    const work = trafficLog.programWorkloadOf(connection, command);
-    if (!work) return;
-    const { workload, program } = work;
+    const programWorkload = trafficLog.programWorkloadOf(connection, command);
+    if (!programWorkload) return;
+    const { workload, program } = programWorkload;
     connection.firstUsedAt ||= sentAt;
     connection.lastUsedAt = sentAt;
     if (this.#seemsAbandoned) {
@@ -73,7 +73,7 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
     }
     workload.noteSent(command);
     if (workload.blocksOrSubscribes)
-      program.clients.addBlockingCommand(connectionLibraryOf(connection), command);
+      program.libraryUsage.addBlockingCommand(connectionLibraryOf(connection), command);
     else {
       program.pace.countSilence(sentAt);
       program.pace.noteActivity(sentAt);
@@ -87,10 +87,10 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
     const trafficLog = this.#trafficLog;
     const connection = this.#connection;
     const { node, waitingWorkloads, queuedWrites } = connection;
-    const work = trafficLog.programWorkloadOf(connection, command);
+    const programWorkload = trafficLog.programWorkloadOf(connection, command);
     for (const workload of waitingWorkloads)
       if (
-        workload.kind === SUBSCRIBE_WORK_KIND
+        workload.kind === SUBSCRIBE_COMMAND_KIND
           ? !reply.isSubscribed
           : trafficLog.commandClassifier.isBlockingCommand(command)
       )
@@ -100,38 +100,38 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       connection.shardByPendingExec.delete(command);
     }
     if (reply.kind === 'value' && command.name.endsWith('subscribe'))
-      (work?.program ?? trafficLog.programRegistry.find(connection))?.channels.add(
+      (programWorkload?.program ?? trafficLog.programRegistry.find(connection))?.channels.add(
         command,
         connection.subscriptions,
-        reply.at,
+        reply.receivedAt,
       );
-    if (!work) {
+    if (!programWorkload) {
       this.#onHousekeepingReply(command, reply);
       return;
     }
     if (reply.kind === 'queued' && trafficLog.commandClassifier.mayWrite(command)) queuedWrites.push(command);
-    if (trafficLog.isStaleMaster(node)) this.#recordLostWrites(work, command, reply, queuedWrites);
-    connection.abandonment?.noteReply(reply.at);
+    if (trafficLog.isStaleMaster(node)) this.#recordLostWrites(programWorkload, command, reply, queuedWrites);
+    connection.abandonment?.noteReply(reply.receivedAt);
     // The command's wait was counted when the program left the connection.
     const isIgnoredByClient =
       (connection.clientClosedAt !== undefined && trafficLog.wasReplaced(node)) ||
       (this.#seemsAbandoned &&
-        (trafficLog.isStaleMaster(node) || reply.at - command.sentAt >= LATE_REPLY_TOLERANCE_MS));
-    if (!isIgnoredByClient) this.#recordReply(work, command, reply);
+        (trafficLog.isStaleMaster(node) || reply.receivedAt - command.sentAt >= LATE_REPLY_TOLERANCE_MS));
+    if (!isIgnoredByClient) this.#recordReply(programWorkload, command, reply);
   }
 
   onMessage(channel: string, at: number): void {
     if (!this.#trafficLog.isConnectedToUsableNode(this.#connection)) return;
-    for (const { program, workload } of this.#connection.work.values())
-      if (workload.kind === SUBSCRIBE_WORK_KIND) program.channels.noteMessage(channel, at);
+    for (const { program, workload } of this.#connection.workloadsByKey.values())
+      if (workload.kind === SUBSCRIBE_COMMAND_KIND) program.channels.noteMessage(channel, at);
   }
 
   onUnparsableStream(): void {
-    this.#connection.isUnreadable = true;
-    this.#trafficLog.programRegistry.getOrAdd(this.#connection).isUnreadable = true;
+    this.#connection.isUnparsable = true;
+    this.#trafficLog.programRegistry.getOrAdd(this.#connection).hasUnparsableConnection = true;
   }
 
-  onPause(isPaused: boolean): void {
+  onBackpressure(isPaused: boolean): void {
     this.#connection.isReadingPaused = isPaused;
   }
 
@@ -139,7 +139,7 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
     const connection = this.#connection;
     if (!connection.hasQuit) {
       this.#trafficLog.serverCloseCount++;
-      this.#failPendingWork(at);
+      this.#failPendingWorkloads(at);
     }
     connection.isServerGone = true;
     connection.serverGoneAt = at;
@@ -170,13 +170,13 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       oldestUnanswered &&
       connection.waitingWorkloads.size === 0 &&
       at - Math.max(oldestUnanswered.sentAt, connection.serverGoneAt ?? 0) >= MIN_CLIENT_TIMEOUT_MS;
-    for (const { program } of connection.work.values()) {
+    for (const { program } of connection.workloadsByKey.values()) {
       if (!connection.isServerGone) program.mayReadRepliesUntil = at + CLIENT_LINGER_DURATION_MS;
       if (!hasTimedOut || program.stateAtFaultEnd) continue;
       program.behavior = { closesAfterMs: at - oldestUnanswered.sentAt, ...program.behavior };
-      program.clients.addObservedTimeout(connectionLibraryOf(connection), at - oldestUnanswered.sentAt);
+      program.libraryUsage.addObservedTimeout(connectionLibraryOf(connection), at - oldestUnanswered.sentAt);
     }
-    this.#failPendingWork(at);
+    this.#failPendingWorkloads(at);
   }
 
   get #seemsAbandoned(): boolean {
@@ -185,35 +185,38 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
 
   /** If a task turns out to have waited on this connection all the time, that was an interruption. */
   #recordHangIfAwaited(): void {
-    const { abandonment, work } = this.#connection;
+    const { abandonment, workloadsByKey } = this.#connection;
     const hungSince = Math.max(this.#trafficLog.faultAt, abandonment?.waits[0]?.since ?? 0);
     if (abandonment?.wasProgramWaiting)
-      for (const { workload } of work.values()) workload.noteFailure(hungSince);
+      for (const { workload } of workloadsByKey.values()) workload.noteFailure(hungSince);
   }
 
-  #onHousekeepingReply(command: ForwardedCommand, { kind, replicas, at }: ForwardedReply): void {
+  #onHousekeepingReply(
+    command: ForwardedCommand,
+    { kind, ackedReplicaCount: replicas, receivedAt: at }: ForwardedReply,
+  ): void {
     const connection = this.#connection;
     if (kind !== 'error')
       connection.database = command.name === 'reset' ? 0 : (command.database ?? connection.database);
     if (kind !== 'queued') this.#onWaitCommandEnd(command, replicas);
     // Libraries hold commands back until their handshake is answered.
-    if (connection.work.size === 0 && at - command.sentAt >= LATE_REPLY_TOLERANCE_MS)
+    if (connection.workloadsByKey.size === 0 && at - command.sentAt >= LATE_REPLY_TOLERANCE_MS)
       this.#trafficLog.noteConnectFailure(connection.node);
   }
 
   /** @param replicas how many have confirmed the writes, if the command is WAIT */
   #onWaitCommandEnd(command: ForwardedCommand, replicas?: number): void {
-    if (command.replicas === undefined) return;
-    for (const { program } of this.#connection.work.values())
-      program.losses.get(this.#connection)?.onWaitCommandEnd(command, replicas);
+    if (command.requestedReplicaCount === undefined) return;
+    for (const { program } of this.#connection.workloadsByKey.values())
+      program.lostWritesByConnection.get(this.#connection)?.onWaitCommandEnd(command, replicas);
   }
 
-  #recordReply(work: ProgramWorkload, command: ForwardedCommand, reply: ForwardedReply): void {
+  #recordReply(programWorkload: ProgramWorkload, command: ForwardedCommand, reply: ForwardedReply): void {
     const trafficLog = this.#trafficLog;
     const connection = this.#connection;
     const { node } = connection;
-    const { workload, program } = work;
-    const { kind, code, at } = reply;
+    const { workload, program } = programWorkload;
+    const { kind, errorCode: code, receivedAt: at } = reply;
     if (!workload.blocksOrSubscribes) program.pace.noteActivity(at);
     // A blocked command had nothing to expect until now.
     const waitingSince = workload.blocksOrSubscribes ? at : command.sentAt;
@@ -230,20 +233,23 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       return;
     }
     if (kind === 'none' && (connection.isServerGone || trafficLog.isUnderFault(node))) return;
-    if (code === undefined) trafficLog.locks.add(command, reply, connection, program, trafficLog.recoveredAt);
+    if (code === undefined)
+      trafficLog.lockDetector.add(command, reply, connection, program, trafficLog.recoveredAt);
     const isUsualReply =
-      workload.kind === SUBSCRIBE_WORK_KIND ? code === undefined : this.#addToTrackers(work, command, reply);
+      workload.kind === SUBSCRIBE_COMMAND_KIND
+        ? code === undefined
+        : this.#addToTrackers(programWorkload, command, reply);
     if (code !== undefined && !isUsualReply) {
       if (trafficLog.commandClassifier.isBlockingCommand(command) && code !== 'UNBLOCKED')
         workload.undoPresumeServed(node);
-      countRefusal(work, node, code);
+      countRefusal(programWorkload, node, code);
       // Once other commands of this workload succeed, an error counts only against the command that got it.
       if (
         isRefusedByServerState ||
         (workload.mustResumeAfterFault && workload.lastServedAt < trafficLog.recoveredAt)
       )
         workload.noteRefusal(waitingSince, node, code, at);
-    } else if (workload.kind === SUBSCRIBE_WORK_KIND && reply.isSubscribed)
+    } else if (workload.kind === SUBSCRIBE_COMMAND_KIND && reply.isSubscribed)
       trafficLog.noteWaiting(connection, workload, at);
     else workload.noteServed(node, waitingSince, at);
   }
@@ -256,15 +262,22 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
   ): boolean {
     const { lastSentAtByTracker } = this.#connection;
     const { recoveredAt } = this.#trafficLog;
-    const countingTrackers = program.trackers.add(command, reply, workload, this.#connection, recoveredAt);
+    const countingTrackers = program.patternTrackers.add(
+      command,
+      reply,
+      workload,
+      this.#connection,
+      recoveredAt,
+    );
     if (countingTrackers[0]?.hasFailedSinceLastServed) return false;
     if (countingTrackers[0]?.hasNothingToDo && recoveredAt < command.sentAt)
       workload.endInterruption(recoveredAt);
     if (lastSentAtByTracker.size > MAX_TRACKERS_PER_CONNECTION) lastSentAtByTracker.clear();
     for (const tracker of countingTrackers) {
       const lastAt = lastSentAtByTracker.get(tracker);
-      if (lastAt === undefined) program.clients.add(connectionLibraryOf(this.#connection), tracker.label);
-      if (lastAt !== reply.at) lastSentAtByTracker.set(tracker, reply.at);
+      if (lastAt === undefined)
+        program.libraryUsage.add(connectionLibraryOf(this.#connection), tracker.label);
+      if (lastAt !== reply.receivedAt) lastSentAtByTracker.set(tracker, reply.receivedAt);
       tracker.trackersOnSameConnection = lastSentAtByTracker;
     }
     return true;
@@ -283,7 +296,7 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
     for (const write of (isExec ? queuedWrites : [command]).filter((candidate) =>
       commandClassifier.mayWrite(candidate),
     ))
-      getOrCreate(program.losses, this.#connection, () => new ConnectionLostWrites()).add(
+      getOrCreate(program.lostWritesByConnection, this.#connection, () => new ConnectionLostWrites()).add(
         write,
         reply,
         commandClassifier.isWrite(write),
@@ -292,12 +305,12 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
   }
 
   /** Fails the work that was waiting on the connection, which will get no answer. */
-  #failPendingWork(at: number): void {
+  #failPendingWorkloads(at: number): void {
     const trafficLog = this.#trafficLog;
     const connection = this.#connection;
-    const { node, work, waitingWorkloads, lastSentAtByTracker } = connection;
+    const { node, workloadsByKey, waitingWorkloads, lastSentAtByTracker } = connection;
     if (this.#seemsAbandoned) return;
-    if (work.size === 0) trafficLog.noteConnectFailure(node);
+    if (workloadsByKey.size === 0) trafficLog.noteConnectFailure(node);
     for (const command of connection.getUnansweredCommands()) {
       this.#onWaitCommandEnd(command);
       if (!trafficLog.commandClassifier.isBlockingCommand(command))
@@ -307,7 +320,7 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       tracker.hasFailedSinceLastServed ||=
         tracker.trackersOnSameConnection === lastSentAtByTracker && tracker.arrivalTimes.isOngoing(at);
     const nodeFaultAt = trafficLog.isUnderFault(node) ? trafficLog.faultAt : undefined;
-    for (const { workload } of work.values()) {
+    for (const { workload } of workloadsByKey.values()) {
       // A program may close its old connection after it has moved on.
       if (!trafficLog.isConnectedToUsableNode(connection) && workload.lastServedAt >= trafficLog.recoveredAt)
         continue;

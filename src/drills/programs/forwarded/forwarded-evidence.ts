@@ -1,9 +1,9 @@
-import type { ClientBehavior, ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientBehavior, ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
-import type { NewWorkError, ProgramEvidence, ProgramWorkState, WorkEvidence } from '../evidence';
-import { formatCommandPattern, type PatternTracker } from '../work/pattern-trackers';
-import { isServerStateError, isTransientFailoverError } from '../work/reply-stats';
-import type { Workload } from '../work/workload';
+import type { NewWorkloadError, ProgramEvidence, ProgramWorkloadState, WorkloadEvidence } from '../evidence';
+import { formatCommandPattern, type PatternTracker } from '../workloads/pattern-trackers';
+import { isServerStateError, isTransientFailoverError } from '../workloads/reply-stats';
+import type { Workload } from '../workloads/workload';
 import { AbandonedConnection, LostWriteCounts } from './forwarded-losses';
 import {
   baseTrackerEvidence,
@@ -21,14 +21,14 @@ import type { TrafficLog } from './traffic-log';
  */
 export function endFaultForPrograms(trafficLog: TrafficLog, now: number, hadTimeToReconnect: boolean): void {
   for (const program of trafficLog.programs) {
-    const view = { log: trafficLog, program, now };
+    const view = { trafficLog, program, now };
     program.pace.countSilence(now);
     program.stateAtFaultEnd = hadTimeToReconnect ? programStateOf(view) : undefined;
     // Every client asks for the slots once the old master redirects it.
     program.behavior = observeClientBehavior(view);
     for (const connection of program.connections) {
       const waits = findOverdueWaits(view, connection);
-      if (!waits[0]?.goesOnElsewhere) continue;
+      if (!waits[0]?.continuesOnOtherConnections) continue;
       const wasShortLived = waits[0].since - connection.firstUsedAt < LATE_REPLY_TOLERANCE_MS;
       connection.abandonment = new AbandonedConnection(
         waits,
@@ -44,17 +44,24 @@ export function endFaultForPrograms(trafficLog: TrafficLog, now: number, hadTime
 /** Returns the evidence that the commands and replies of each program give. */
 export const evidenceFromForwardedTraffic = (
   trafficLog: TrafficLog,
-  via: NonNullable<ProgramImpact['via']>,
+  via: NonNullable<ClientProgramImpact['via']>,
   now: number,
 ): ProgramEvidence[] =>
   trafficLog.programs.map((program) => {
-    const { identity, stateAtFaultEnd, abandonedConnections, pace, isUnreadable, behavior } = program;
+    const {
+      identity,
+      stateAtFaultEnd,
+      abandonedConnections,
+      pace,
+      hasUnparsableConnection: isUnreadable,
+      behavior,
+    } = program;
     const workloads = [...program.workloads.values()];
-    const state = programStateOf({ log: trafficLog, program, now });
+    const state = programStateOf({ trafficLog, program, now });
     const hungWaits = abandonedConnections.flatMap(({ wasProgramWaiting, waits }) =>
       wasProgramWaiting ? waits : [],
     );
-    const outageMs = Math.max(0, ...state.work.map(({ outage }) => outage.ms));
+    const outageMs = Math.max(0, ...state.workloadEvidence.map(({ longestOutage: outage }) => outage.ms));
     const usualGapsMs = workloads
       .filter(({ mustResumeAfterFault }) => mustResumeAfterFault)
       .map(({ usualGapMs }) => usualGapMs);
@@ -67,41 +74,49 @@ export const evidenceFromForwardedTraffic = (
     const shortestUsualGapMs = usualGapsMs.length > 0 ? Math.min(...usualGapsMs) : 0;
     return {
       ...state,
-      ...(via === 'endpoint' && { work: state.work.map((one) => ({ ...one, node: trafficLog.master })) }),
+      ...(via === 'endpoint' && {
+        workloadEvidence: state.workloadEvidence.map((one) => ({ ...one, node: trafficLog.master })),
+      }),
       facts: {
         ...identity,
         via,
         connections: program.peakConnections,
         perSecond:
-          Math.round(10 * workloads.reduce((sum, { rateBeforeFault }) => sum + rateBeforeFault, 0)) / 10,
+          Math.round(
+            10 *
+              workloads.reduce((sum, { perSecondBeforeFault: rateBeforeFault }) => sum + rateBeforeFault, 0),
+          ) / 10,
         refusals: [...program.refusals.values()],
         work: [...new Set(workloads.map(({ lastCommand }) => formatCommandPattern(lastCommand)))],
-        clients: program.clients.clients,
+        clients: program.libraryUsage.clients,
         behavior,
         ...(missingConsumers > 0 && { missingConsumers }),
         ...countLostWrites(program),
         ...(isUnreadable && { unreadable: true }),
       },
-      locks: trafficLog.locks.watchedLocks.flatMap((lock) => lock.evidence(program, now) ?? []),
-      newWork: program.trackers.newCommandPatterns(now, trafficLog.recoveredAt),
+      locks: trafficLog.lockDetector.watchedLocks.flatMap((lock) => lock.evidence(program, now) ?? []),
+      newCommandLabels: program.patternTrackers.newCommandPatterns(now, trafficLog.recoveredAt),
       stateAtFaultEnd: stateAtFaultEnd && {
         ...stateAtFaultEnd,
-        waits: [...stateAtFaultEnd.waits, ...hungWaits.map((wait) => ({ ...wait, goesOnElsewhere: false }))],
+        waitingCommands: [
+          ...stateAtFaultEnd.waitingCommands,
+          ...hungWaits.map((wait) => ({ ...wait, continuesOnOtherConnections: false })),
+        ],
       },
       // The longest pause is mostly the same time as the interruption, measured a little differently.
-      pauseMs:
+      longestIdleMs:
         pace.longestPauseMs > outageMs + LATE_REPLY_TOLERANCE_MS ? pace.longestPauseMs : shortestUsualGapMs,
       // A client that seems to have abandoned a command may only have a long timeout.
-      isMoving: state.waits.length > 0,
-      isLingering: program.mayReadRepliesUntil > now,
-      wroteTo: () => workloads.some(({ kind }) => ['write', 'script', 'transaction'].includes(kind)),
+      mayBeReconnecting: state.waitingCommands.length > 0,
+      mayReadOldConnection: program.mayReadRepliesUntil > now,
+      mayHaveWrittenTo: () => workloads.some(({ kind }) => ['write', 'script', 'transaction'].includes(kind)),
     };
   });
 
-function programStateOf(view: ProgramTrafficView): ProgramWorkState {
-  const { log: trafficLog, program, now } = view;
+function programStateOf(view: ProgramTrafficView): ProgramWorkloadState {
+  const { trafficLog, program, now } = view;
   const connections = trafficLog.connectionsOf(program);
-  const trackers = program.trackers.all;
+  const trackers = program.patternTrackers.all;
   const blockedTrackers = connections.flatMap((connection) => {
     const isWaiting =
       connection.waitingWorkloads.size > 0 &&
@@ -115,7 +130,7 @@ function programStateOf(view: ProgramTrafficView): ProgramWorkState {
   const currentSubscriptions = connections
     .filter((one) => trafficLog.isConnectedToUsableNode(one))
     .map(({ subscriptions }) => subscriptions);
-  const work = [
+  const allWorkloadEvidence = [
     ...[...program.workloads.values()].map((workload) => {
       const regularTrackers = trackers.filter((one) => one.workload === workload && one.baseline);
       return workloadEvidence(view, workload, regularTrackers);
@@ -125,9 +140,9 @@ function programStateOf(view: ProgramTrafficView): ProgramWorkState {
   ];
   const overdueWorkload = program.pace.overdueWorkload(now);
   return {
-    work: work.map((one) => ({ ...one, connectedTo: connections[0]?.node })),
-    waits: connections.flatMap((connection) => findOverdueWaits(view, connection)),
-    silentWork: overdueWorkload && formatCommandPattern(overdueWorkload.lastCommand),
+    workloadEvidence: allWorkloadEvidence.map((one) => ({ ...one, connectedTo: connections[0]?.node })),
+    waitingCommands: connections.flatMap((connection) => findOverdueWaits(view, connection)),
+    mainCommandIfIdle: overdueWorkload && formatCommandPattern(overdueWorkload.lastCommand),
   };
 }
 
@@ -139,10 +154,10 @@ function workloadEvidence(
   view: ProgramTrafficView,
   workload: Workload,
   regularTrackers: readonly PatternTracker[],
-): WorkEvidence {
-  const { log: trafficLog, program, now } = view;
+): WorkloadEvidence {
+  const { trafficLog, program, now } = view;
   const { recoveredAt } = trafficLog;
-  const { blocksOrSubscribes, shard, interruptedSince, node, refusal } = workload;
+  const { blocksOrSubscribes, shard, interruptedSince, node, currentRefusal: refusal } = workload;
   const isNotServedSinceRecovery = workload.isUnrecovered(recoveredAt) || workload.lastServedAt < recoveredAt;
   // In a cluster, the other shards do not make up for one that it has lost.
   const isShardServed = [...program.workloads.values()].some(
@@ -152,7 +167,9 @@ function workloadEvidence(
     isNotServedSinceRecovery &&
     !blocksOrSubscribes &&
     regularTrackers.length > 0 &&
-    regularTrackers.every((one) => isShardServed || program.trackers.mustResume(one, recoveredAt) === false);
+    regularTrackers.every(
+      (one) => isShardServed || program.patternTrackers.mustResume(one, recoveredAt) === false,
+    );
   const error = workloadErrorOf(workload, recoveredAt);
   const overdueMs = blocksOrSubscribes
     ? 0
@@ -161,39 +178,41 @@ function workloadEvidence(
       : 2 * workload.usualGapMs;
   // The workload's command trackers have the rates, and name the commands that are rare.
   const baseline =
-    workload.mustResumeAfterFault && !isJudgedByTrackers ? { perSecond: 0, overdueMs } : undefined;
+    workload.mustResumeAfterFault && !isJudgedByTrackers
+      ? { perSecond: 0, stoppedAfterMs: overdueMs }
+      : undefined;
   const label =
     (!blocksOrSubscribes && regularTrackers[0]?.label) || formatCommandPattern(workload.lastCommand);
   return {
-    kind: workload.workKind,
+    kind: workload.commandKind,
     shard,
     node,
     error,
     baseline,
     label: (baseline && isNotServedSinceRecovery) || error ? label : undefined,
     isCertain: blocksOrSubscribes || error !== undefined || !isShardServed,
-    servedAgain: isNotServedSinceRecovery ? 'never' : 'regularly',
-    quietMs: isNotServedSinceRecovery ? now - recoveredAt : 0,
+    servedSinceRecovery: isNotServedSinceRecovery ? 'never' : 'regularly',
+    unservedMs: isNotServedSinceRecovery ? now - recoveredAt : 0,
     missedSince: interruptedSince ?? trafficLog.faultAt,
     hasFailedSinceServed: interruptedSince !== undefined && workload.lastServedAt < recoveredAt,
     hasClientMoved: refusal
       ? refusal.code === 'NOSCRIPT' || !isServerStateError(refusal.code)
       : hasWorkloadReachedNewMaster(view, workload),
-    outage: workload.longestOutage,
+    longestOutage: workload.longestOutage,
   };
 }
 
 function workloadErrorOf(
-  { refusal, mustResumeAfterFault, blocksOrSubscribes }: Workload,
+  { currentRefusal: refusal, mustResumeAfterFault, blocksOrSubscribes }: Workload,
   recoveredAt: number,
-): NewWorkError | undefined {
+): NewWorkloadError | undefined {
   if (!refusal) return undefined;
   const { node, code, times, at } = refusal;
   // A single error is no lasting refusal if it only ended a wait, as UNBLOCKED does.
   if (mustResumeAfterFault)
-    return times > 1 || !blocksOrSubscribes ? { node, code, weight: 'last' } : undefined;
+    return times > 1 || !blocksOrSubscribes ? { node, code, recurrence: 'last' } : undefined;
   if (at < recoveredAt || isTransientFailoverError(code)) return undefined;
-  return { node, code, weight: times > 1 ? 'lasting' : 'suspect' };
+  return { node, code, recurrence: times > 1 ? 'lasting' : 'suspect' };
 }
 
 /** The evidence for one command and key pattern; undefined if that is new since the fault, and gets no errors. */
@@ -201,21 +220,22 @@ function trackerEvidence(
   view: ProgramTrafficView,
   tracker: PatternTracker,
   isBlocked: boolean,
-): WorkEvidence | undefined {
-  const { log: trafficLog, program, now } = view;
+): WorkloadEvidence | undefined {
+  const { trafficLog, program, now } = view;
   const baseEvidence = baseTrackerEvidence(view, tracker);
   // A client that reconnects after READONLY loses one command, and UNBLOCKED only ends a wait.
   const isErrorOver =
-    baseEvidence.error?.weight !== 'lasting' &&
+    baseEvidence.error?.recurrence !== 'lasting' &&
     (baseEvidence.error?.code === 'UNBLOCKED' ||
-      (baseEvidence.error?.code === 'READONLY' && !tracker.workload.refusal));
+      (baseEvidence.error?.code === 'READONLY' && !tracker.workload.currentRefusal));
   const error = isErrorOver ? undefined : baseEvidence.error;
   if (!tracker.wasServedBeforeFault && !error) return undefined;
-  const isRecovered = baseEvidence.servedAgain === 'regularly' && baseEvidence.change !== 'slower';
+  const isRecovered =
+    baseEvidence.servedSinceRecovery === 'regularly' && baseEvidence.degradation !== 'slower';
   const mustResume =
     !baseEvidence.baseline || error || isRecovered
       ? true
-      : program.trackers.mustResume(tracker, trafficLog.recoveredAt);
+      : program.patternTrackers.mustResume(tracker, trafficLog.recoveredAt);
   return {
     ...baseEvidence,
     error,
@@ -223,11 +243,11 @@ function trackerEvidence(
     isCertain: mustResume === true,
     hasClientMoved: baseEvidence.hasClientMoved || hasSiblingCommandReachedNewMaster(trafficLog, tracker),
     // A consumer with nothing to do gets no reply, so reaching the master is all that it can show.
-    ...(isBlocked && now >= trafficLog.recoveredAt && { servedAgain: 'regularly', quietMs: 0 }),
+    ...(isBlocked && now >= trafficLog.recoveredAt && { servedSinceRecovery: 'regularly', unservedMs: 0 }),
   };
 }
 
-function observeClientBehavior({ log: trafficLog, program, now }: ProgramTrafficView): ClientBehavior {
+function observeClientBehavior({ trafficLog, program, now }: ProgramTrafficView): ClientBehavior {
   const keepsSending = [...program.connections].some(
     (one) =>
       !trafficLog.isConnectedToUsableNode(one) &&
@@ -245,8 +265,8 @@ function observeClientBehavior({ log: trafficLog, program, now }: ProgramTraffic
 }
 
 function countLostWrites({
-  losses,
-}: ProgramTraffic): LostWriteCounts['programImpactFields'] & Pick<ProgramImpact, 'abandonedWrites'> {
+  lostWritesByConnection: losses,
+}: ProgramTraffic): LostWriteCounts['programImpactFields'] & Pick<ClientProgramImpact, 'abandonedWrites'> {
   const lostWrites = new LostWriteCounts();
   const abandonedWrites = new LostWriteCounts();
   for (const [{ abandonment: left }, connectionLosses] of losses)

@@ -1,9 +1,9 @@
-import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import type { WaitingCommand } from '../evidence';
-import { CLIENT_LINGER_DURATION_MS } from '../work/dropped-writes';
-import { formatCommandPattern } from '../work/pattern-trackers';
+import { CLIENT_LINGER_DURATION_MS } from '../workloads/dropped-writes';
+import { formatCommandPattern } from '../workloads/pattern-trackers';
 
 /** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. */
 const CLIENT_REPLY_TIMEOUT_MS = 200;
@@ -25,7 +25,7 @@ export class LostWriteCounts {
     return [...this.#counts.values()].reduce((sum, { certain, possible }) => sum + certain + possible, 0);
   }
 
-  get programImpactFields(): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
+  get programImpactFields(): Pick<ClientProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
     const lostCommands = [...this.#counts]
       .map(([command, counts]) => ({ command, ...counts }))
       .sort((a, b) => b.certain + b.possible - a.certain - a.possible);
@@ -67,7 +67,7 @@ export class ConnectionLostWrites {
    */
   add(
     command: ForwardedCommand,
-    { at, kind }: ForwardedReply,
+    { receivedAt: at, kind }: ForwardedReply,
     isWrite: boolean,
     clientClosedAt?: number,
   ): void {
@@ -85,7 +85,8 @@ export class ConnectionLostWrites {
   /** A program that asks for replicas, and does not get them, knows that its last writes are not safe. */
   onWaitCommandEnd(waitCommand: ForwardedCommand, ackedReplicas = 0): void {
     this.#countPendingWritesBefore(waitCommand);
-    if (ackedReplicas >= (waitCommand.replicas ?? 0)) this.#countedWrites.addAll(this.#pendingWrites);
+    if (ackedReplicas >= (waitCommand.requestedReplicaCount ?? 0))
+      this.#countedWrites.addAll(this.#pendingWrites);
     this.#pendingWrites.clear();
   }
 

@@ -1,8 +1,8 @@
 import { type ForwardedCommand, LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
-import type { WaitingCommand, WorkEvidence } from '../evidence';
-import { formatCommandPattern, type PatternTracker } from '../work/pattern-trackers';
-import { SUBSCRIBE_WORK_KIND } from '../work/work-kinds';
-import type { Workload } from '../work/workload';
+import type { WaitingCommand, WorkloadEvidence } from '../evidence';
+import { SUBSCRIBE_COMMAND_KIND } from '../workloads/command-kinds';
+import { formatCommandPattern, type PatternTracker } from '../workloads/pattern-trackers';
+import type { Workload } from '../workloads/workload';
 import { connectionLibraryOf, type ProgramTraffic, type TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
 
@@ -20,7 +20,7 @@ const MAX_INSPECTED_COMMANDS = 200;
 
 /** One program's traffic at one moment. */
 export interface ProgramTrafficView {
-  readonly log: TrafficLog;
+  readonly trafficLog: TrafficLog;
   readonly program: ProgramTraffic;
   /** ms since 1970 */
   readonly now: number;
@@ -30,9 +30,9 @@ export interface ProgramTrafficView {
  * Returns the evidence of a tracked command by itself, given whether fewer connections send it than before the fault.
  */
 export function baseTrackerEvidence(
-  { log, program, now }: ProgramTrafficView,
+  { trafficLog: log, program, now }: ProgramTrafficView,
   tracker: PatternTracker,
-): WorkEvidence {
+): WorkloadEvidence {
   const hasFewerConnections =
     tracker.connectionsBeforeFault > 1 &&
     [...program.connections].filter((one) => (one.lastSentAtByTracker.get(tracker) ?? 0) >= log.recoveredAt)
@@ -42,7 +42,7 @@ export function baseTrackerEvidence(
 
 /** Returns the work that waits on one connection of a program for longer than usual. */
 export function findOverdueWaits(view: ProgramTrafficView, connection: TrafficConnection): WaitingCommand[] {
-  const { log, program, now } = view;
+  const { trafficLog: log, program, now } = view;
   const { node, waitingWorkloads } = connection;
   const unanswered = connection.getUnansweredCommands();
   if (log.isConnectedToUsableNode(connection)) return findWaitsOnHealthyNode(view, node, unanswered[0]);
@@ -53,7 +53,7 @@ export function findOverdueWaits(view: ProgramTrafficView, connection: TrafficCo
         log.commandClassifier.isBlockingCommand(command) || now - command.sentAt >= LATE_REPLY_TOLERANCE_MS,
     );
   const commands = overdueCommands.filter((command) => log.commandClassifier.kindOf(command) !== undefined);
-  const subscriptions = [...waitingWorkloads].filter(({ kind }) => kind === SUBSCRIBE_WORK_KIND);
+  const subscriptions = [...waitingWorkloads].filter(({ kind }) => kind === SUBSCRIBE_COMMAND_KIND);
   const waitLocation = { on: 'oldMaster', node, library: connectionLibraryOf(connection) } as const;
   if (commands.length + subscriptions.length === 0) {
     // A client that has moved on may go on checking the old master. That only matters while its work is missing.
@@ -70,29 +70,41 @@ export function findOverdueWaits(view: ProgramTrafficView, connection: TrafficCo
           ...waitLocation,
           ...waitFieldsOf(one),
           since,
-          goesOnElsewhere: false,
+          continuesOnOtherConnections: false,
         }));
   }
   const isInUse = now - connection.lastUsedAt < MAX_IN_USE_AGE_MS;
-  const goesOnElsewhere = !isInUse && isWorkServedElsewhere(view, connection, commands);
+  const goesOnElsewhere = !isInUse && isWorkloadServedElsewhere(view, connection, commands);
   return [
     ...commands.map((command): WaitingCommand => {
       const { sentAt: since, blockMs } = command;
       const tracker = log.trackerOf(connection, command);
-      const work = tracker?.label ?? formatCommandPattern(command);
+      const commandLabel = tracker?.label ?? formatCommandPattern(command);
       const kind = tracker?.kind ?? 'subscription';
-      return { ...waitLocation, work, kind, blockMs, since, goesOnElsewhere };
+      return {
+        ...waitLocation,
+        work: commandLabel,
+        kind,
+        blockMs,
+        since,
+        continuesOnOtherConnections: goesOnElsewhere,
+      };
     }),
-    ...subscriptions.map((one) => ({ ...waitLocation, ...waitFieldsOf(one), since: 0, goesOnElsewhere })),
+    ...subscriptions.map((one) => ({
+      ...waitLocation,
+      ...waitFieldsOf(one),
+      since: 0,
+      continuesOnOtherConnections: goesOnElsewhere,
+    })),
   ];
 }
 
 const waitFieldsOf = ({
   lastCommand,
-  workKind,
+  commandKind,
 }: Workload): Pick<WaitingCommand, 'work' | 'kind' | 'blockMs'> => ({
   work: formatCommandPattern(lastCommand),
-  kind: workKind,
+  kind: commandKind,
   blockMs: lastCommand.blockMs,
 });
 
@@ -108,17 +120,19 @@ export const hasSiblingCommandReachedNewMaster = (
 
 /** Like `hasSiblingCommandReachedNewMaster`, for all regular commands of a workload. */
 export function hasWorkloadReachedNewMaster(
-  { log, program }: ProgramTrafficView,
+  { trafficLog: log, program }: ProgramTrafficView,
   workload: Workload,
 ): boolean {
-  const regularTrackers = program.trackers.all.filter((one) => one.workload === workload && one.baseline);
+  const regularTrackers = program.patternTrackers.all.filter(
+    (one) => one.workload === workload && one.baseline,
+  );
   return (
     regularTrackers.length > 0 && regularTrackers.every((one) => hasSiblingCommandReachedNewMaster(log, one))
   );
 }
 
 function findWaitsOnHealthyNode(
-  { log, now }: ProgramTrafficView,
+  { trafficLog: log, now }: ProgramTrafficView,
   node: string,
   oldestUnanswered: ForwardedCommand | undefined,
 ): WaitingCommand[] {
@@ -129,18 +143,27 @@ function findWaitsOnHealthyNode(
   )
     return [];
   if (now - Math.max(oldestUnanswered.sentAt, log.recoveredAt) < HEALTHY_REPLY_TIMEOUT_MS) return [];
-  const work = formatCommandPattern(oldestUnanswered);
+  const commandLabel = formatCommandPattern(oldestUnanswered);
   const since = oldestUnanswered.sentAt;
-  return [{ work, kind: 'command', on: 'healthyNode', node, since, goesOnElsewhere: false }];
+  return [
+    {
+      work: commandLabel,
+      kind: 'command',
+      on: 'healthyNode',
+      node,
+      since,
+      continuesOnOtherConnections: false,
+    },
+  ];
 }
 
 /** Whether the work that waits on an old connection is served in full on others. */
-function isWorkServedElsewhere(
+function isWorkloadServedElsewhere(
   view: ProgramTrafficView,
   connection: TrafficConnection,
   commands: readonly ForwardedCommand[],
 ): boolean {
-  const { log, program } = view;
+  const { trafficLog: log, program } = view;
   const currentConnections = [...program.connections].filter((one) => log.isConnectedToUsableNode(one));
   const areWaitersReplaced = [...connection.waitingWorkloads].every(
     (workload) =>
@@ -160,7 +183,7 @@ function isWorkServedElsewhere(
     )
     .find(({ length }) => length > 0);
   return (regularTrackers ?? waitingTrackers).every((tracker) => {
-    const { servedAgain, change } = baseTrackerEvidence(view, tracker);
+    const { servedSinceRecovery: servedAgain, degradation: change } = baseTrackerEvidence(view, tracker);
     return servedAgain !== 'never' && change !== 'slower';
   });
 }

@@ -1,9 +1,9 @@
-import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
+import type { ClientProgramIdentity } from '../../../core/model/observed/program-impact';
 import type { ProgramRecord } from '../sampled/program-log';
 import type { ProgramTraffic } from './program-traffic';
 
 /** Where a program's work goes. It stays at a failed node until another one has served it instead. */
-export interface ProgramNodeUsage extends ProgramIdentity {
+export interface ProgramNodeUsage extends ClientProgramIdentity {
   /** The names of the nodes. */
   readonly nodes: readonly string[];
   /** Set if the program has no connection, so that `nodes` are the ones that it used last. */
@@ -36,7 +36,7 @@ export const nodeUsageFromForwardedTraffic = (
 /** Returns the nodes that each sampled program uses. A program has left a node if it has since begun to use another. */
 export const nodeUsageFromSamples = (records: readonly ProgramRecord[]): ProgramNodeUsage[] =>
   records
-    .map(({ program, servedSpans, connections }) => {
+    .map(({ program, servedSpans, connectionCountByNode: connections }) => {
       const uses = [...Map.groupBy(servedSpans, ({ node }) => node)].map(([node, spans]) => ({
         node,
         firstAt: Math.min(...spans.map(({ firstSampledAt }) => firstSampledAt)),

@@ -1,5 +1,5 @@
-import { overdueAfterMs } from '../work/arrival-times';
-import type { Workload } from '../work/workload';
+import { overdueAfterMs } from '../workloads/arrival-times';
+import type { Workload } from '../workloads/workload';
 
 /**
  * Notices when a program that works regularly sends nothing at all. A cluster client may stall for one node, and then

@@ -1,17 +1,17 @@
 import type {
   ClientBehavior,
-  ProgramIdentity,
+  ClientProgramIdentity,
   RefusedCommands,
 } from '../../../core/model/observed/program-impact';
 import { keyPrefixPatternOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedConnectionInfo } from '../../forwarder/exchange';
-import type { ProgramWorkState } from '../evidence';
+import type { ProgramWorkloadState } from '../evidence';
 import { programIdentityKey, programIdentityOf } from '../program-identity';
-import { type PatternTracker, PatternTrackerSet } from '../work/pattern-trackers';
-import type { Workload } from '../work/workload';
-import { LibraryUsageTracker } from './client-work';
+import { type PatternTracker, PatternTrackerSet } from '../workloads/pattern-trackers';
+import type { Workload } from '../workloads/workload';
 import type { AbandonedConnection, ConnectionLostWrites } from './forwarded-losses';
+import { LibraryUsageTracker } from './library-usage';
 import { ProgramSilenceTracker } from './program-pace';
 import { type ConnectionSubscriptions, SubscribedChannels } from './subscribed-channels';
 
@@ -19,29 +19,29 @@ import { type ConnectionSubscriptions, SubscribedChannels } from './subscribed-c
 export class ProgramTraffic {
   /** By kind of work and shard. */
   readonly workloads = new Map<string, Workload>();
-  readonly trackers = new PatternTrackerSet();
+  readonly patternTrackers = new PatternTrackerSet();
   readonly channels = new SubscribedChannels();
-  readonly clients = new LibraryUsageTracker();
+  readonly libraryUsage = new LibraryUsageTracker();
   readonly pace = new ProgramSilenceTracker();
   /** By node and code, the most recent last. */
   readonly refusals = new Map<string, RefusedCommands>();
   /** Writes that a replaced master acknowledged. */
-  readonly losses = new Map<TrafficConnection, ConnectionLostWrites>();
+  readonly lostWritesByConnection = new Map<TrafficConnection, ConnectionLostWrites>();
   /** The program's state when its time to move was up, and the connections that it seemed to have abandoned by then. */
-  stateAtFaultEnd: ProgramWorkState | undefined;
+  stateAtFaultEnd: ProgramWorkloadState | undefined;
   abandonedConnections: AbandonedConnection[] = [];
   behavior: ClientBehavior = {};
   /** The program's open connections that have done work, and the most at a time. */
   readonly connections = new Set<TrafficConnection>();
   peakConnections = 0;
   /** When a connection last began work that was new to it, ms since 1970. */
-  lastNewWorkAt = 0;
+  lastNewWorkloadAt = 0;
   /** Whether one of its connections could not be followed. */
-  isUnreadable = false;
+  hasUnparsableConnection = false;
   /** Until when the program may still read replies on a connection that it has left, ms since 1970. */
   mayReadRepliesUntil = 0;
 
-  constructor(public identity: ProgramIdentity) {}
+  constructor(public identity: ClientProgramIdentity) {}
 }
 
 /** A workload, and the program that it belongs to. */
@@ -55,10 +55,10 @@ export class TrafficConnection implements ForwardedConnectionInfo {
   library = '';
   libraryVersion = '';
   /** The work that the connection has done, by kind of work and shard. */
-  readonly work = new Map<string, ProgramWorkload>();
+  readonly workloadsByKey = new Map<string, ProgramWorkload>();
   /** The entry of `workloadsByKey` that was last looked up, which the reply and often the next command need again. */
   lastWorkloadLookup?:
-    | (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: ProgramWorkload })
+    | (Pick<ForwardedCommand, 'name' | 'isBlocking'> & { readonly workloadsByKey: ProgramWorkload })
     | undefined;
   /** When the connection last sent each tracked command, ms since 1970. */
   readonly lastSentAtByTracker = new Map<PatternTracker, number>();
@@ -75,7 +75,7 @@ export class TrafficConnection implements ForwardedConnectionInfo {
   /** The shard of each transaction that has not been answered, by its EXEC. */
   readonly shardByPendingExec = new Map<ForwardedCommand, number | undefined>();
   lastKeyedCommand?: ForwardedCommand;
-  isUnreadable?: boolean;
+  isUnparsable?: boolean;
   hasQuit?: boolean;
   /** Whether the server is no longer at its other end. */
   isServerGone?: boolean;
@@ -144,13 +144,13 @@ export class ProgramRegistry {
     const workload = getOrCreate(program.workloads, workloadKey, create);
     if (connection.clientClosedAt === undefined) program.connections.add(connection);
     program.peakConnections = Math.max(program.peakConnections, program.connections.size);
-    program.lastNewWorkAt = command.sentAt;
+    program.lastNewWorkloadAt = command.sentAt;
     return { program, workload };
   }
 
   /** Forgets whose work a connection has done, because it is closed or has another name. */
   release(connection: TrafficConnection): void {
-    for (const { program } of connection.work.values()) program.connections.delete(connection);
+    for (const { program } of connection.workloadsByKey.values()) program.connections.delete(connection);
   }
 
   /**
@@ -178,7 +178,7 @@ export class ProgramRegistry {
     });
   }
 
-  #identityOf({ name, library, host }: TrafficConnection): ProgramIdentity {
+  #identityOf({ name, library, host }: TrafficConnection): ClientProgramIdentity {
     const { command, isOneProgram, user = '' } = this.naming;
     return {
       ...programIdentityOf({ name: isOneProgram ? '' : name, library, user, host }),

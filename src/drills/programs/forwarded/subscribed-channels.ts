@@ -1,8 +1,8 @@
 import { keyPrefixPatternOf, printableKey } from '../../../core/model/slots/key-names';
 import type { ForwardedCommand } from '../../forwarder/exchange';
-import type { WorkBaseline, WorkEvidence } from '../evidence';
-import { ArrivalTimes } from '../work/arrival-times';
-import { formatCommandPattern } from '../work/pattern-trackers';
+import type { WorkloadBaseline, WorkloadEvidence } from '../evidence';
+import { ArrivalTimes } from '../workloads/arrival-times';
+import { formatCommandPattern } from '../workloads/pattern-trackers';
 
 /** A subscription that is younger than this may only be waiting for one reply. */
 const MIN_SUBSCRIPTION_AGE_MS = 2000;
@@ -23,7 +23,7 @@ export class SubscribedChannels {
   /** By channel. */
   readonly #messagesByChannel = new Map<
     string,
-    { readonly label: string; readonly arrivals: ArrivalTimes; baseline?: WorkBaseline | undefined }
+    { readonly label: string; readonly arrivals: ArrivalTimes; baseline?: WorkloadBaseline | undefined }
   >();
 
   /** Takes in a command that a server has confirmed. @param subscriptions those of the command's connection */
@@ -73,27 +73,27 @@ export class SubscribedChannels {
     currentSubscriptions: readonly ConnectionSubscriptions[],
     now: number,
     recoveredAt: number,
-  ): WorkEvidence[] {
+  ): WorkloadEvidence[] {
     // Beyond `MAX_CHANNELS`, it is chance which channels were tracked.
     const areAllTracked = !this.#hasUnsubscribedAll && this.#subscriptionsBeforeFault.size < MAX_CHANNELS;
     return [...this.#subscriptionsBeforeFault].flatMap(
-      ([label, { channelPrefix, since }]): WorkEvidence | [] => {
+      ([label, { channelPrefix, since }]): WorkloadEvidence | [] => {
         const isLasting =
           areAllTracked &&
           this.#faultAt - since >= MIN_SUBSCRIPTION_AGE_MS &&
           !this.#transientPrefixes.has(channelPrefix);
-        const missingEvidence: WorkEvidence = {
+        const missingEvidence: WorkloadEvidence = {
           label,
           kind: 'subscription',
           shard: undefined,
           isCertain: true,
-          baseline: isLasting ? { perSecond: 0, overdueMs: 0 } : undefined,
-          servedAgain: 'never',
-          quietMs: now - recoveredAt,
+          baseline: isLasting ? { perSecond: 0, stoppedAfterMs: 0 } : undefined,
+          servedSinceRecovery: 'never',
+          unservedMs: now - recoveredAt,
           missedSince: this.#faultAt,
           hasFailedSinceServed: true,
           hasClientMoved: false,
-          outage: { from: this.#faultAt, ms: 0 },
+          longestOutage: { from: this.#faultAt, ms: 0 },
           node: undefined,
         };
         if (!currentSubscriptions.some((subscriptions) => subscriptions.has(label))) return missingEvidence;
@@ -101,8 +101,14 @@ export class SubscribedChannels {
         const baseline = channels.find((one) => one.baseline)?.baseline;
         if (!baseline || channels.some(({ arrivals }) => arrivals.lastAt >= recoveredAt)) return [];
         // It may be the publisher that has failed.
-        return missingEvidence.quietMs > baseline.overdueMs
-          ? { ...missingEvidence, baseline, servedAgain: 'regularly', quietMs: 0, change: 'silent' }
+        return missingEvidence.unservedMs > baseline.stoppedAfterMs
+          ? {
+              ...missingEvidence,
+              baseline,
+              servedSinceRecovery: 'regularly',
+              unservedMs: 0,
+              degradation: 'silent',
+            }
           : { ...missingEvidence, baseline };
       },
     );

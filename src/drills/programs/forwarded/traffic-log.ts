@@ -5,9 +5,9 @@ import { faultSilencesNode } from '../../faults/faults';
 import type { ForwardedCommand } from '../../forwarder/exchange';
 import { ClientBehaviorTracker } from '../client-behavior';
 import { RedisLockDetector } from '../locks/lock-log';
-import type { PatternTracker } from '../work/pattern-trackers';
-import { CommandClassifier, SUBSCRIBE_WORK_KIND } from '../work/work-kinds';
-import { Workload } from '../work/workload';
+import { CommandClassifier, SUBSCRIBE_COMMAND_KIND } from '../workloads/command-kinds';
+import type { PatternTracker } from '../workloads/pattern-trackers';
+import { Workload } from '../workloads/workload';
 import {
   type ProgramNaming,
   ProgramRegistry,
@@ -39,7 +39,7 @@ export class TrafficLog {
   readonly connections = new Set<TrafficConnection>();
   readonly commandClassifier: CommandClassifier;
   readonly behaviorTracker = new ClientBehaviorTracker();
-  readonly locks = new RedisLockDetector();
+  readonly lockDetector = new RedisLockDetector();
   /** How many connections were ended without their client asking for it. */
   serverCloseCount = 0;
   readonly programRegistry: ProgramRegistry;
@@ -89,7 +89,7 @@ export class TrafficLog {
   }
 
   /** Whether work that was regular has just stopped coming. A fault that began now would not expect it back. */
-  hasOverdueWork(now: number): boolean {
+  hasOverdueWorkload(now: number): boolean {
     return this.programs.some(({ workloads }) =>
       [...workloads.values()].some(
         (workload) => workload.isRecentlyOverdue(now) && this.countWaitingConnections(workload) === 0,
@@ -111,25 +111,25 @@ export class TrafficLog {
     this.programRegistry.removeWhere(
       (one) =>
         one.connections.size === 0 &&
-        !(one.lastNewWorkAt > now - MAX_RECONNECT_INTERVAL_MS && this.hasSteadyProgram(now, [one])),
+        !(one.lastNewWorkloadAt > now - MAX_RECONNECT_INTERVAL_MS && this.hasSteadyProgram(now, [one])),
     );
   }
 
   /** Forgets what earlier faults did. */
   beginFault(node: string, at: number, kind?: Fault): void {
-    this.locks.beginFault(at, Number.isFinite(this.#recoveredAt) ? this.#recoveredAt : 0);
+    this.lockDetector.beginFault(at, Number.isFinite(this.#recoveredAt) ? this.#recoveredAt : 0);
     this.#fault = { at, node, kind, isOver: false };
     this.#recoveredAt = Number.POSITIVE_INFINITY;
     for (const [oldMaster, isStale] of this.#isStaleByReplacedMaster)
       if (!isStale) this.#isStaleByReplacedMaster.delete(oldMaster);
     for (const program of this.programs) {
       program.refusals.clear();
-      program.losses.clear();
+      program.lostWritesByConnection.clear();
       program.abandonedConnections = [];
       program.behavior = {};
-      program.clients.beginFault();
+      program.libraryUsage.beginFault();
       program.stateAtFaultEnd = undefined;
-      program.isUnreadable = this.connectionsOf(program).some((one) => one.isUnreadable);
+      program.hasUnparsableConnection = this.connectionsOf(program).some((one) => one.isUnparsable);
       this.#recordBaseline(program, at);
     }
   }
@@ -147,7 +147,7 @@ export class TrafficLog {
     this.#failWaitingWorkloads(oldMaster, at);
     // A client does not even dial a master that the sentinels call down.
     if (!this.#isInPlannedFailover(oldMaster)) this.#disconnectWorkloads(oldMaster);
-    for (const { trackers } of this.programs)
+    for (const { patternTrackers: trackers } of this.programs)
       for (const tracker of trackers.all) tracker.hasFailedSinceLastServed ||= tracker.node === oldMaster;
     this.#isStaleByReplacedMaster.set(oldMaster, true).delete(newMaster);
     this.#master = newMaster;
@@ -175,7 +175,7 @@ export class TrafficLog {
   /** A program's connections, including those that have its name but have done no work. */
   connectionsOf(program: ProgramTraffic): TrafficConnection[] {
     return [...this.connections].filter((one) =>
-      one.work.size > 0 ? program.connections.has(one) : this.programRegistry.find(one) === program,
+      one.workloadsByKey.size > 0 ? program.connections.has(one) : this.programRegistry.find(one) === program,
     );
   }
 
@@ -191,9 +191,13 @@ export class TrafficLog {
 
   /** Undefined if the command is no work, or a subscription. */
   trackerOf(connection: TrafficConnection, command: ForwardedCommand): PatternTracker | undefined {
-    const work = this.programWorkloadOf(connection, command);
-    if (!work || work.workload.kind === SUBSCRIBE_WORK_KIND) return undefined;
-    return work.program.trackers.trackerFor(command, work.workload, connection.database);
+    const programWorkload = this.programWorkloadOf(connection, command);
+    if (!programWorkload || programWorkload.workload.kind === SUBSCRIBE_COMMAND_KIND) return undefined;
+    return programWorkload.program.patternTrackers.trackerFor(
+      command,
+      programWorkload.workload,
+      connection.database,
+    );
   }
 
   wasReplaced(node: string): boolean {
@@ -215,7 +219,10 @@ export class TrafficLog {
   }
 
   /** Notes the work that a program does regularly, which it has to do again after the fault. */
-  #recordBaseline({ workloads, trackers, channels, connections, pace }: ProgramTraffic, at: number): void {
+  #recordBaseline(
+    { workloads, patternTrackers: trackers, channels, connections, pace }: ProgramTraffic,
+    at: number,
+  ): void {
     const currentConnections = [...connections].filter((one) => this.isConnectedToUsableNode(one));
     for (const connection of currentConnections) connection.abandonment = undefined;
     const lastingConnections = currentConnections.filter(
@@ -223,7 +230,7 @@ export class TrafficLog {
     );
     Workload.beginFault([...workloads.values()], at, trackers.firstServedAt, (workload) => {
       const waiters = this.countWaitingConnections(workload);
-      if (workload.kind !== SUBSCRIBE_WORK_KIND || waiters === 0) return waiters;
+      if (workload.kind !== SUBSCRIBE_COMMAND_KIND || waiters === 0) return waiters;
       // Clients that take turns on a channel, as for a lock, are subscribed at the same moment only by chance.
       return Math.max(
         1,
@@ -278,16 +285,20 @@ export class TrafficLog {
 
   /** Undefined if the command is no work. */
   programWorkloadOf(connection: TrafficConnection, command: ForwardedCommand): ProgramWorkload | undefined {
-    const { name, blocks } = command;
+    const { name, isBlocking: blocks } = command;
     const shard =
       name === 'exec' ? connection.shardByPendingExec.get(command) : this.commandClassifier.shardOf(command);
-    const lastWork = connection.lastWorkloadLookup;
-    if (lastWork?.name === name && lastWork.blocks === blocks && lastWork.work.workload.shard === shard)
-      return lastWork.work;
+    const lastLookup = connection.lastWorkloadLookup;
+    if (
+      lastLookup?.name === name &&
+      lastLookup.isBlocking === blocks &&
+      lastLookup.workloadsByKey.workload.shard === shard
+    )
+      return lastLookup.workloadsByKey;
     const kind = this.commandClassifier.kindOf(command);
     if (kind === undefined) return undefined;
     const key = shard === undefined ? kind : `${kind} ${shard}`;
-    const work = getOrCreate(connection.work, key, () =>
+    const programWorkload = getOrCreate(connection.workloadsByKey, key, () =>
       this.programRegistry.assignWorkload(
         connection,
         key,
@@ -295,8 +306,8 @@ export class TrafficLog {
         () => new Workload(kind, shard, this.commandClassifier.isBlockingCommand(command)),
       ),
     );
-    connection.lastWorkloadLookup = { name, blocks, work };
-    return work;
+    connection.lastWorkloadLookup = { name, isBlocking: blocks, workloadsByKey: programWorkload };
+    return programWorkload;
   }
 
   /** Notes that a connection is blocked or subscribed. */

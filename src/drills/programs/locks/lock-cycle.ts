@@ -33,7 +33,11 @@ const MIN_LOCK_CYCLES = 2;
 const MIN_RELEASED_SHARE = 2 / 3;
 
 /** Undefined for a command that can neither take nor release a lock. */
-export function lockKeyActionOf({ name, script, condition }: ForwardedCommand): LockKeyAction | undefined {
+export function lockKeyActionOf({
+  name,
+  scriptHash: script,
+  setCondition: condition,
+}: ForwardedCommand): LockKeyAction | undefined {
   if (condition) return condition === 'nx' ? 'create' : 'replace';
   switch (name) {
     case 'setnx':

@@ -16,7 +16,7 @@ const MAX_KEYS = 2000;
 const MAX_RUNS_PER_KEY = 100;
 const MAX_ACTIONS_PER_KEY = 8;
 
-interface KeyHistory {
+interface LockKeyHistory {
   readonly location: KeyLocation;
   readonly actions: LockKeyAction[];
   readonly runs: LockStepRun[];
@@ -24,8 +24,8 @@ interface KeyHistory {
 
 /** Finds the locks in the traffic of all programs, since one may release what another waits for. */
 export class RedisLockDetector {
-  #recentKeys = new Map<string, KeyHistory>();
-  #olderKeys = new Map<string, KeyHistory>();
+  #recentKeys = new Map<string, LockKeyHistory>();
+  #olderKeys = new Map<string, LockKeyHistory>();
   readonly #watchedLocks = new Map<string, WatchedLock>();
 
   /** The keys that were used as locks before the last fault. */
@@ -49,11 +49,11 @@ export class RedisLockDetector {
     const id = `${database} ${key}`;
     const location = { node, database, key };
     const step = { action, reply };
-    this.#record(id, location, step, serverReply.at);
+    this.#record(id, location, step, serverReply.receivedAt);
     const lock = this.#watchedLocks.get(id);
     if (!lock) return;
     lock.location = location;
-    lock.add(step, program, serverReply.at, recoveredAt);
+    lock.add(step, program, serverReply.receivedAt, recoveredAt);
   }
 
   /**

@@ -1,8 +1,8 @@
 import type { StuckLock } from '../../../core/model/observed/program-impact';
 import { type ByteString, printableKey } from '../../../core/model/slots/key-names';
 import type { LockEvidence } from '../evidence';
-import { overdueAfterMs } from '../work/arrival-times';
-import { RANDOM_TOKEN_PATTERN } from '../work/pattern-trackers';
+import { overdueAfterMs } from '../workloads/arrival-times';
+import { RANDOM_TOKEN_PATTERN } from '../workloads/pattern-trackers';
 import { isLockDenial, isSameLockStep, type LockCycle, type LockKeyStep } from './lock-cycle';
 
 export interface KeyLocation {
@@ -47,7 +47,7 @@ export class WatchedLock {
   #awaitsRelease = false;
   #wasReleased = false;
   #lastFreeAt: number;
-  readonly #outages = new Map<object, LockEvidence['outage']>();
+  readonly #outages = new Map<object, LockEvidence['longestOutage']>();
 
   constructor(
     public location: KeyLocation,
@@ -90,11 +90,11 @@ export class WatchedLock {
     const outageStart = stuckLock && stuckLock.state !== 'held' ? this.#lastFreeAt : now;
     return {
       node: this.location.node,
-      isDue:
+      isTooEarlyToJudge:
         !this.#wasReleased &&
         (this.#lockedPeriod ? !this.isOverdue(now) : now - this.#lastFreeAt <= this.#overdueMs),
-      stuck: stuckLock,
-      outage: this.#outages.get(program) ?? { from: outageStart, ms: now - outageStart },
+      stuckLock,
+      longestOutage: this.#outages.get(program) ?? { from: outageStart, ms: now - outageStart },
     };
   }
 

@@ -3,13 +3,13 @@ import { type ClientListEntry, TOPOLOGY_LAB_CLIENT_NAME } from '../../../core/mo
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { isEvalshaCommand } from '../../../core/model/parse/monitor';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { WorkEvidence } from '../evidence';
-import { MIN_REGULAR_BURSTS, needsLongerBaseline } from '../work/arrival-times';
-import { CommandTracker } from '../work/command-tracker';
-import { isClientActive, isConsumerClient } from '../work/connection-work';
-import type { CounterDelta, NodeSample } from '../work/node-sample';
-import { isApplicationCommand, isScriptCommand } from '../work/work-kinds';
-import { type ConnectionLevelLookup, MonitoredCommandTrackers } from './monitor-trackers';
+import type { WorkloadEvidence } from '../evidence';
+import { MIN_REGULAR_BURSTS, needsLongerBaseline } from '../workloads/arrival-times';
+import { isApplicationCommand, isScriptCommand } from '../workloads/command-kinds';
+import { CommandTracker } from '../workloads/command-tracker';
+import { isClientActive, isConsumerClient } from '../workloads/connection-activity';
+import type { CounterDelta, NodeSample } from '../workloads/node-sample';
+import { type ConnectionsLeftLookup, MonitoredCommandTrackers } from './monitor-trackers';
 import { NON_PROGRAM_COMMANDS } from './refusal-attributor';
 
 /** The commands that servers, sentinels and our own monitoring send, beside those that set up connections. */
@@ -21,7 +21,7 @@ const MIN_REGULAR_SAMPLE_SHARE = 0.6;
 
 interface SenderStats {
   /** How many samples before the fault showed the program sending the command. */
-  samples: number;
+  sampleCount: number;
   lastAt: number;
 }
 
@@ -41,8 +41,8 @@ class CountedCommand {
 class ShardStats {
   readonly commands = new Map<string, CountedCommand>();
   /** The programs that were active before the fault, and the number of samples of its master. */
-  readonly programs = new Set<string>();
-  samples = 0;
+  readonly activeProgramKeys = new Set<string>();
+  sampleCount = 0;
   /** Whether its counts include commands that no connection of a program shows: those of scripts, or our own traffic. */
   countsNonProgramCommands = false;
   /** How many reads found no key before the fault, and since the recovery. */
@@ -59,8 +59,8 @@ const mayBeCacheFill = (
 /** A program as its connections show it. */
 export interface SampledProgram {
   /** The keys under which it is listed. */
-  readonly keys: readonly string[];
-  readonly connectionLevelOn: ConnectionLevelLookup;
+  readonly identityKeys: readonly string[];
+  readonly connectionsLeftOnShard: ConnectionsLeftLookup;
 }
 
 /**
@@ -78,7 +78,9 @@ export class CommandStatsTrackers {
 
   needsLongerBaseline(now: number): boolean {
     if (this.#monitorTrackers.coversAllNodes && this.#monitorTrackers.needsLongerBaseline(now)) return true;
-    const usedShards = [...this.#shards.values()].filter(({ programs }) => programs.size > 0);
+    const usedShards = [...this.#shards.values()].filter(
+      ({ activeProgramKeys: programs }) => programs.size > 0,
+    );
     return needsLongerBaseline(
       usedShards.flatMap(({ commands }) => [...commands.values()].map(({ tracker }) => tracker.arrivalTimes)),
       now,
@@ -103,7 +105,7 @@ export class CommandStatsTrackers {
     wasMaster: boolean,
     clientsByProgram: ReadonlyMap<string, readonly ClientListEntry[]>,
   ): void {
-    const { node, at, waiting = KNOWN_BLOCKING_COMMANDS } = sample;
+    const { node, at, blockingCommands: waiting = KNOWN_BLOCKING_COMMANDS } = sample;
     this.#firstSampleAt = Math.min(this.#firstSampleAt, at);
     const shard = getOrCreate(this.#shards, shardIndex, () => new ShardStats());
     const sendersByCommand = this.#monitorTrackers.add(
@@ -117,20 +119,20 @@ export class CommandStatsTrackers {
     for (const [program, clients] of clientsByProgram)
       for (const client of clients.filter((one) => isClientActive(one) || isConsumerClient(one, sample))) {
         getOrCreate(sendersByCommand, client.command, () => new Set<string>()).add(program);
-        if (client.blocked || client.idleSeconds > 1) blockedCommands.add(client.command);
-        if (!this.#hasFaultBegun) shard.programs.add(program);
+        if (client.isBlocked || client.idleSeconds > 1) blockedCommands.add(client.command);
+        if (!this.#hasFaultBegun) shard.activeProgramKeys.add(program);
       }
     if (at >= this.recoveredAt) shard.keyspaceMisses.after += delta.keyspaceMisses;
     if (!this.#hasFaultBegun) {
       shard.keyspaceMisses.before += delta.keyspaceMisses;
-      shard.samples += Number(wasMaster);
+      shard.sampleCount += Number(wasMaster);
       shard.countsNonProgramCommands ||= sample.clients.some(({ name }) =>
         name.startsWith(`${TOPOLOGY_LAB_CLIENT_NAME}:`),
       );
-      for (const code of delta.errors.keys()) this.#errorCodesBeforeFault.add(code);
+      for (const code of delta.errorCountByCode.keys()) this.#errorCodesBeforeFault.add(code);
     }
     for (const name of new Set([...delta.commands.keys(), ...sendersByCommand.keys()])) {
-      const { done: counted = 0, refused = 0 } = delta.commands.get(name) ?? {};
+      const { executed: counted = 0, refusedOrFailed: refused = 0 } = delta.commands.get(name) ?? {};
       const done = counted || Number(waiting.has(name) && blockedCommands.has(name));
       const isProgramCommand =
         isApplicationCommand(name.replace(/\|.*/, '')) &&
@@ -146,12 +148,15 @@ export class CommandStatsTrackers {
       if (!command) continue;
       if (!this.#hasFaultBegun) command.countBeforeFault += done;
       for (const program of sendersByCommand.get(name) ?? []) {
-        const sender = getOrCreate(command.senders, program, () => ({ samples: 0, lastAt: at }));
-        sender.samples += Number(!this.#hasFaultBegun);
+        const sender = getOrCreate(command.senders, program, () => ({ sampleCount: 0, lastAt: at }));
+        sender.sampleCount += Number(!this.#hasFaultBegun);
         sender.lastAt = at;
       }
       if (at >= this.recoveredAt) shard.firstServedAfterRecoveryAt ??= at;
-      const recovery = { at: this.recoveredAt, firstServedAt: shard.firstServedAfterRecoveryAt ?? at };
+      const recovery = {
+        recoveredAt: this.recoveredAt,
+        firstServedAt: shard.firstServedAfterRecoveryAt ?? at,
+      };
       command.tracker.hasNothingToDo =
         mayBeCacheFill(command, shard) && shard.keyspaceMisses.after < MIN_REGULAR_BURSTS;
       if (done > 0) command.tracker.noteServed(node, at, 'value', recovery, done);
@@ -159,7 +164,7 @@ export class CommandStatsTrackers {
       if (code === undefined) continue;
       command.tracker.noteError(node, at, code, recovery, refused);
       if (!this.#hasFaultBegun) command.errorBeforeFault = code;
-      else if (!command.tracker.replies.isUsualError(code)) {
+      else if (!command.tracker.replyStats.isUsualError(code)) {
         const times = refused + (command.errors.get(`${node} ${code}`)?.times ?? 0);
         command.errors.set(`${node} ${code}`, { node, code, times });
       }
@@ -170,46 +175,67 @@ export class CommandStatsTrackers {
   evidence(
     program: SampledProgram,
     now: number,
-  ): { work: WorkEvidence[]; refusals: RefusedCommands[]; newWork: string[]; lacksKeyPatterns: boolean } {
-    const [key = '', ...aliases] = program.keys;
+  ): {
+    workloadEvidence: WorkloadEvidence[];
+    refusals: RefusedCommands[];
+    newCommandLabels: string[];
+    lacksKeyPatterns: boolean;
+  } {
+    const [key = '', ...aliases] = program.identityKeys;
     const hasKeyPatterns = this.#monitorTrackers.coversAllNodes && aliases.length === 0;
     const counterEvidence = [...(this.#hasFaultBegun ? this.#shards : [])].flatMap(([shardIndex, shard]) =>
       [...shard.commands.values()].flatMap((command) => {
-        const work = this.#evidenceOf(program, program.connectionLevelOn(shardIndex), shard, command, now);
-        const errors = work?.error ? [...command.errors.values()] : [];
-        const refusals = errors.map((one) => (work?.isCertain ? one : { ...one, doubtful: true }));
+        const workloadEvidence = this.#evidenceOf(
+          program,
+          program.connectionsLeftOnShard(shardIndex),
+          shard,
+          command,
+          now,
+        );
+        const errors = workloadEvidence?.error ? [...command.errors.values()] : [];
+        const refusals = errors.map((one) =>
+          workloadEvidence?.isCertain ? one : { ...one, doubtful: true },
+        );
         const isCoveredByMonitor =
-          hasKeyPatterns && work?.kind === 'command' && !work.error && work.change !== 'errors';
-        return work && !isCoveredByMonitor ? [{ work, refusals }] : [];
+          hasKeyPatterns &&
+          workloadEvidence?.kind === 'command' &&
+          !workloadEvidence.error &&
+          workloadEvidence.degradation !== 'errors';
+        return workloadEvidence && !isCoveredByMonitor ? [{ work: workloadEvidence, refusals }] : [];
       }),
     );
     const monitorEvidence = hasKeyPatterns
-      ? this.#monitorTrackers.evidence(key, program.connectionLevelOn, now, this.recoveredAt)
+      ? this.#monitorTrackers.evidence(key, program.connectionsLeftOnShard, now, this.recoveredAt)
       : [];
     return {
-      work: [...counterEvidence.map(({ work }) => work), ...monitorEvidence],
-      newWork: hasKeyPatterns ? this.#monitorTrackers.newCommandPatterns(key, now, this.recoveredAt) : [],
+      workloadEvidence: [
+        ...counterEvidence.map(({ work: workloadEvidence }) => workloadEvidence),
+        ...monitorEvidence,
+      ],
+      newCommandLabels: hasKeyPatterns
+        ? this.#monitorTrackers.newCommandPatterns(key, now, this.recoveredAt)
+        : [],
       lacksKeyPatterns: this.#hasFaultBegun && !hasKeyPatterns,
       refusals: counterEvidence.flatMap(({ refusals }) => refusals),
     };
   }
 
   #evidenceOf(
-    { keys }: SampledProgram,
+    { identityKeys: keys }: SampledProgram,
     connectionLevel: 'all' | 'fewer' | undefined,
     shard: ShardStats,
     command: CountedCommand,
     now: number,
-  ): WorkEvidence | undefined {
+  ): WorkloadEvidence | undefined {
     const { tracker, senders } = command;
     const sendersWith = (minSamples: number): string[] =>
-      [...senders].flatMap(([key, { samples }]) => (samples >= minSamples ? key : []));
-    const regularSenders = sendersWith(Math.max(1, MIN_REGULAR_SAMPLE_SHARE * shard.samples));
+      [...senders].flatMap(([key, { sampleCount: samples }]) => (samples >= minSamples ? key : []));
+    const regularSenders = sendersWith(Math.max(1, MIN_REGULAR_SAMPLE_SHARE * shard.sampleCount));
     // CLIENT LIST shows only a connection's last command, so an INCR that is always followed by EXPIRE has no known sender.
     // It may then be from any program on the shard.
     const possibleSenders =
       tracker.baseline && !this.#monitorTrackers.coversAllNodes && !shard.countsNonProgramCommands
-        ? [...shard.programs]
+        ? [...shard.activeProgramKeys]
         : [];
     const candidates =
       [regularSenders, sendersWith(1), possibleSenders].find(({ length }) => length > 0) ?? [];
@@ -217,7 +243,7 @@ export class CommandStatsTrackers {
     if (otherSenders.length === candidates.length) return undefined;
     const baseEvidence = tracker.evidence(now, this.recoveredAt, connectionLevel === 'fewer');
     if (connectionLevel === undefined && !baseEvidence.error) return undefined;
-    const isServed = baseEvidence.servedAgain === 'regularly';
+    const isServed = baseEvidence.servedSinceRecovery === 'regularly';
     const belongsToProgram = otherSenders.length === 0 || (regularSenders.length > 0 && !isServed);
     // Say two programs send SET, and this one has lost a connection.
     // The other keeps the counter rising, so this one has to be seen sending SET after the recovery.
@@ -230,7 +256,12 @@ export class CommandStatsTrackers {
       !wasSeenSending &&
       baseEvidence.kind === 'command'
     )
-      return { ...baseEvidence, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
+      return {
+        ...baseEvidence,
+        isCertain: false,
+        servedSinceRecovery: 'never',
+        unservedMs: now - this.recoveredAt,
+      };
     const mayFillCache = mayBeCacheFill(command, shard) && connectionLevel === 'all';
     if (mayFillCache && shard.keyspaceMisses.after < MIN_REGULAR_BURSTS)
       return { ...baseEvidence, baseline: undefined };
@@ -241,7 +272,7 @@ export class CommandStatsTrackers {
       isCertain: belongsToProgram && (baseEvidence.error !== undefined || !mayBeIdle),
       hasFailedSinceServed: baseEvidence.hasFailedSinceServed || !isServed,
       hasClientMoved: connectionLevel === 'all',
-      ...(otherSenders.length > 0 && { change: undefined, outage: { from: now, ms: 0 } }),
+      ...(otherSenders.length > 0 && { degradation: undefined, longestOutage: { from: now, ms: 0 } }),
     };
   }
 
@@ -272,7 +303,7 @@ export class CommandStatsTrackers {
   #guessErrorCode(
     name: string,
     { errorBeforeFault }: CountedCommand,
-    { errors, refusals }: CounterDelta,
+    { errorCountByCode: errors, refusalCountByCode: refusals }: CounterDelta,
   ): string | undefined {
     if ([...refusals.keys()].some((code) => code !== 'NOSCRIPT' || isEvalshaCommand(name))) return undefined;
     if (errorBeforeFault && errors.has(errorBeforeFault)) return errorBeforeFault;

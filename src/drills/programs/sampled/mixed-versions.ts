@@ -1,4 +1,4 @@
-import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
+import type { ClientProgramIdentity } from '../../../core/model/observed/program-impact';
 import { groupBy } from '../../../core/model/util/collections';
 import { programKeyWithoutLibrary } from '../program-identity';
 import type { ProgramRecord } from './program-log';
@@ -14,7 +14,7 @@ import {
 
 export interface JoinedProgramRecord extends ProgramRecord {
   /** The identities under which the nodes have listed it. */
-  readonly listedIdentities: readonly ProgramIdentity[];
+  readonly listedIdentities: readonly ClientProgramIdentity[];
   /** Other records that may be the same program. */
   readonly possiblySameRecords: readonly ProgramRecord[];
 }
@@ -51,7 +51,7 @@ export function mayContinueUnderOtherIdentity(
   return record.possiblySameRecords.some(({ servedSpans }) =>
     servedSpans.some(
       ({ node, connectionGroup, from, to }) =>
-        to > period.at &&
+        to > period.faultAt &&
         // If one node listed both at the same time, one with a library name and one without, they are two programs.
         !record.servedSpans.some((span) => span.node === node && span.from <= to && span.to >= from) &&
         workloads.some(
@@ -76,7 +76,7 @@ function findRecordsOfSameProgram(
   period: ObservationPeriod,
 ): readonly ProgramRecord[] {
   const workedBeforeEvent = ({ servedSpans }: ProgramRecord): boolean =>
-    servedSpans.some(({ from }) => from <= period.at);
+    servedSpans.some(({ from }) => from <= period.faultAt);
   const activeBefore = withLibrary.filter(workedBeforeEvent);
   const activeOnlyAfter = withLibrary.filter((record) => !workedBeforeEvent(record));
   if (!workedBeforeEvent(withoutLibrary)) {
@@ -92,7 +92,7 @@ function findRecordsOfSameProgram(
 }
 
 const hasLostConnections = (record: ProgramRecord, period: ObservationPeriod): boolean =>
-  [period, ...(period.held ?? [])].some(({ until }) =>
+  [period, ...(period.absentMasters ?? [])].some(({ until }) =>
     sampledWorkloadsOf(record, period).some(
       (workload) =>
         countMissingConnections(workload, { ...period, until }) > 0 ||
@@ -114,7 +114,7 @@ function joinRecords(
   withLibrary: readonly ProgramRecord[],
 ): JoinedProgramRecord {
   const records = [withoutLibrary, ...withLibrary];
-  const connections = sumByNode(records.map((record) => record.connections));
+  const connections = sumByNode(records.map((record) => record.connectionCountByNode));
   const total = (counts: Iterable<number>): number => [...counts].reduce((sum, one) => sum + one, 0);
   return {
     program: ((withLibrary.length === 1 && withLibrary[0]) || withoutLibrary).program,
@@ -123,8 +123,8 @@ function joinRecords(
     servedSpans: records
       .flatMap(({ program: { library }, servedSpans }) => servedSpans.map((span) => ({ ...span, library })))
       .sort((a, b) => a.from - b.from),
-    refused: records.flatMap(({ refused }) => refused).sort((a, b) => a.from - b.from),
-    connections,
+    refusedSpans: records.flatMap(({ refusedSpans: refused }) => refused).sort((a, b) => a.from - b.from),
+    connectionCountByNode: connections,
     blockingPeriodByConnection: new Map(
       records.flatMap(({ blockingPeriodByConnection }) => [...blockingPeriodByConnection]),
     ),

@@ -1,11 +1,11 @@
 import { type ClientListEntry, clientAddressOf } from '../../../core/model/parse/client-list';
 import { blocksOnlyWithOption, KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { WorkEvidence } from '../evidence';
-import type { ExecutedCommand, NodeSample } from '../work/node-sample';
-import { PatternTrackerSet } from '../work/pattern-trackers';
-import { isApplicationCommand, isScriptCommand } from '../work/work-kinds';
-import { Workload } from '../work/workload';
+import type { WorkloadEvidence } from '../evidence';
+import { isApplicationCommand, isScriptCommand } from '../workloads/command-kinds';
+import type { ExecutedCommand, NodeSample } from '../workloads/node-sample';
+import { PatternTrackerSet } from '../workloads/pattern-trackers';
+import { Workload } from '../workloads/workload';
 
 /** Reads after which a program may fill a cache. */
 const LOOKUP_COMMAND_PATTERN = /get|exists/;
@@ -14,7 +14,7 @@ const LOOKUP_COMMAND_PATTERN = /get|exists/;
 const MISS_TOLERANCE_MS = 600;
 
 /** How many of its connections a program has on a shard, or on all; undefined if it is not back there at all. */
-export type ConnectionLevelLookup = (shard: number | undefined) => 'all' | 'fewer' | undefined;
+export type ConnectionsLeftLookup = (shard: number | undefined) => 'all' | 'fewer' | undefined;
 
 /**
  * The commands and key patterns of each program that connects directly, as MONITOR shows them. It shows no replies, and
@@ -41,7 +41,7 @@ export class MonitoredCommandTrackers {
   /** @returns the programs that sent each command */
   add(
     shard: number,
-    { node, at, monitoredCommands, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
+    { node, at, monitoredCommands, blockingCommands: waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
     keyspaceMisses: number,
     clientsByProgram: ReadonlyMap<string, readonly ClientListEntry[]>,
     recoveredAt: number,
@@ -58,13 +58,17 @@ export class MonitoredCommandTrackers {
       [...clientsByProgram].flatMap(([key, clients]) => clients.map((one) => [clientAddressOf(one), key])),
     );
     for (const executedCommand of monitoredCommands) {
-      const { command, source, database } = executedCommand;
-      const { name, blocks, sentAt } = command;
+      const { command, clientAddress: source, database } = executedCommand;
+      const { name, isBlocking: blocks, sentAt } = command;
       const program = programByAddress.get(source);
       if (program === undefined || !isApplicationCommand(name) || name.endsWith('subscribe')) continue;
       getOrCreate(sendersByCommand, name, () => new Set<string>()).add(program);
       if (blocks || (waiting.has(name) && !blocksOnlyWithOption(name))) continue;
-      const reply = { kind: mayHaveMissed ? 'null' : 'value', code: undefined, at: sentAt } as const;
+      const reply = {
+        kind: mayHaveMissed ? 'null' : 'value',
+        errorCode: undefined,
+        receivedAt: sentAt,
+      } as const;
       const trackers = getOrCreate(this.#trackersByProgram, program, () => new PatternTrackerSet());
       const workload = this.#workloadOf(executedCommand, shard);
       trackers.add(command, reply, workload, { node, database }, recoveredAt, missesSinceRecovery);
@@ -78,10 +82,10 @@ export class MonitoredCommandTrackers {
 
   evidence(
     program: string,
-    connectionLevelOn: ConnectionLevelLookup,
+    connectionLevelOn: ConnectionsLeftLookup,
     now: number,
     recoveredAt: number,
-  ): WorkEvidence[] {
+  ): WorkloadEvidence[] {
     const trackers = this.#trackersByProgram.get(program);
     if (!trackers) return [];
     return trackers.all.flatMap((tracker) => {
@@ -89,13 +93,13 @@ export class MonitoredCommandTrackers {
       if (!tracker.wasServedBeforeFault || connectionLevel === undefined) return [];
       const baseEvidence = tracker.evidence(now, recoveredAt, connectionLevel === 'fewer');
       // Which reads found nothing is only a guess.
-      const change = baseEvidence.change === 'slower' ? baseEvidence.change : undefined;
-      const isRecovered = baseEvidence.servedAgain === 'regularly';
+      const change = baseEvidence.degradation === 'slower' ? baseEvidence.degradation : undefined;
+      const isRecovered = baseEvidence.servedSinceRecovery === 'regularly';
       const mustResume =
         (isRecovered && !change) || (!tracker.onlyFillsCache && trackers.mustResume(tracker, recoveredAt));
       return {
         ...baseEvidence,
-        change,
+        degradation: change,
         baseline: mustResume ? baseEvidence.baseline : undefined,
         isCertain: mustResume === true,
         hasFailedSinceServed: !isRecovered,

@@ -41,7 +41,7 @@ function unnamedSentinelLinksOnLoopback(
   nodes: readonly NodeSnapshot[],
 ): ClientListEntry[] {
   const sentinels = nodes.filter(
-    ({ intended, container }) =>
+    ({ intendedRole: intended, container }) =>
       intended === 'sentinel' && container?.state === 'running' && isLoopback(container.ip ?? ''),
   );
   const loopbackClients = clients.filter(({ host }) => isLoopback(host));
@@ -54,7 +54,7 @@ function unnamedSentinelLinksOnLoopback(
 function unnamedConnectionsOf(node: NodeSnapshot, clients: readonly ClientListEntry[]): ClientListEntry[] {
   const clientsAtNode = clients.filter((one) => isClientAtNodeAddress(one, node));
   const lacksLink =
-    node.intended === 'sentinel' && clientsAtNode.filter(isSentinelLink).length < LINKS_PER_SENTINEL;
+    node.intendedRole === 'sentinel' && clientsAtNode.filter(isSentinelLink).length < LINKS_PER_SENTINEL;
   return clientsAtNode.filter((one) =>
     isUnnamedClient(one, lacksLink ? SENTINEL_COMMAND_PATTERN : LOGIN_COMMAND_PATTERN),
   );

@@ -1,21 +1,21 @@
-import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
+import type { ClientProgramIdentity } from '../../../core/model/observed/program-impact';
 import { type ClientListEntry, isProgramClient } from '../../../core/model/parse/client-list';
 import { getOrCreate } from '../../../core/model/util/collections';
 import { programIdentityKey, programIdentityOf } from '../program-identity';
-import { MasterSuccession } from '../succession';
+import { MasterReplacementTracker } from '../succession';
 import {
   findServedConnectionGroups,
   type IndexedNodeSample,
   isClientActive,
   isConsumerClient,
   usualCommandRate,
-} from '../work/connection-work';
+} from '../workloads/connection-activity';
 import {
   type CounterDelta,
   counterDeltaBetween,
   type NodeSample,
   SAMPLE_GAP_TOLERANCE_MS,
-} from '../work/node-sample';
+} from '../workloads/node-sample';
 import { CommandStatsTrackers } from './command-stats-trackers';
 import { type AttributedError, MAX_ERROR_INTERVAL_MS, RefusalAttributor } from './refusal-attributor';
 
@@ -29,9 +29,9 @@ export interface ServedSpan {
   readonly from: number;
   readonly to: number;
   /** Commands executed after `from`; undefined if the server does not count them for each connection. */
-  readonly commands: number | undefined;
+  readonly commandCount: number | undefined;
   /** The most connections that were in use at the same time. */
-  readonly connections: number;
+  readonly peakConnections: number;
   /** Set in a record that joins several, whose spans on one node may overlap. */
   readonly library?: string;
 }
@@ -40,7 +40,7 @@ export interface ServedSpan {
 export interface RefusedSpan extends Pick<ServedSpan, 'node' | 'firstSampledAt' | 'from' | 'to'> {
   readonly code: string;
   /** Refused commands of the node. Servers do not count them for each connection. */
-  readonly times: number;
+  readonly refusalCount: number;
   /** The longest time between two refusals. */
   readonly longestGapMs: number;
   /**
@@ -56,9 +56,9 @@ export class ProgramRecord {
    * but not on a master that had been replaced. They are in the order of their start.
    */
   servedSpans: readonly ServedSpan[] = [];
-  refused: readonly RefusedSpan[] = [];
+  refusedSpans: readonly RefusedSpan[] = [];
   /** Its current connections by node. A node that does not respond has none. */
-  readonly connections = new Map<string, number>();
+  readonly connectionCountByNode = new Map<string, number>();
   /** When each connection was first and last seen to wait for data. */
   readonly blockingPeriodByConnection = new Map<string, Pick<ServedSpan, 'from' | 'to'>>();
   /** Since when the nodes that the program used have responded without listing it, if they have. */
@@ -69,14 +69,14 @@ export class ProgramRecord {
   /** The nodes that listed the program, but do not list client libraries. */
   readonly nodesWithoutLibraryInfo = new Set<string>();
 
-  constructor(readonly program: ProgramIdentity) {}
+  constructor(readonly program: ClientProgramIdentity) {}
 }
 
 /** The commands that a master executed between two samples, after it had been replaced. */
-export interface StaleMasterWork {
+export interface StaleMasterCommands {
   readonly commands: CounterDelta['commands'];
   /** The programs that used the master. */
-  readonly programs: readonly ProgramIdentity[];
+  readonly programs: readonly ClientProgramIdentity[];
 }
 
 /** The most periods kept for a program that works in bursts. */
@@ -88,7 +88,7 @@ interface LastSample extends IndexedNodeSample {
 
 /** Turns the samples of the nodes' clients, several a second, into the history of each program. */
 export class SampledProgramLog {
-  readonly succession: MasterSuccession;
+  readonly masterReplacements: MasterReplacementTracker;
   readonly trackers = new CommandStatsTrackers();
   readonly #shardOf: (node: string) => number;
   readonly #programs = new Map<string, ProgramRecord>();
@@ -99,7 +99,7 @@ export class SampledProgramLog {
 
   constructor(hasSentinels: boolean, shardOf: (node: string) => number = () => 0) {
     this.#shardOf = shardOf;
-    this.succession = new MasterSuccession(hasSentinels);
+    this.masterReplacements = new MasterReplacementTracker(hasSentinels);
   }
 
   get records(): readonly ProgramRecord[] {
@@ -107,16 +107,20 @@ export class SampledProgramLog {
   }
 
   /** @returns the node's work since the last sample, if it did that as a master that had been replaced */
-  addSample(sample: NodeSample): StaleMasterWork | undefined {
+  addSample(sample: NodeSample): StaleMasterCommands | undefined {
     const { node, at, requestedAt, clients } = sample;
     const previousSample = this.#lastSamples.get(node);
     const wasUnreachable = this.#unreachableNodes.delete(node);
-    const replacedAt = this.succession.isStaleMaster(node) ? this.succession.replacedAt(node) : undefined;
-    this.succession.addSample(sample);
+    const replacedAt = this.masterReplacements.isStaleMaster(node)
+      ? this.masterReplacements.replacedAt(node)
+      : undefined;
+    this.masterReplacements.addSample(sample);
     const indexedSample: LastSample = {
       ...sample,
       clientsById: new Map(clients.map((client) => [client.id, client])),
-      used: new Set(clients.map(({ id }) => id).filter((id) => previousSample?.used.has(id))),
+      everServedClientIds: new Set(
+        clients.map(({ id }) => id).filter((id) => previousSample?.everServedClientIds.has(id)),
+      ),
       attributor: previousSample?.attributor ?? new RefusalAttributor(),
     };
     this.#lastSamples.set(node, indexedSample);
@@ -129,11 +133,11 @@ export class SampledProgramLog {
     const delta = previousSample && counterDeltaBetween(previousSample, sample);
     if (replacedAt !== undefined && requestedAt >= replacedAt) {
       // Otherwise the counts include commands that the node executed in time, or has received from its new master.
-      const isWorkAfterReplacement = sample.isMaster
+      const isActiveAfterReplacement = sample.isMaster
         ? wasUnreachable || (previousSample?.requestedAt ?? 0) >= replacedAt
         : wasUnreachable && !delta?.hasRestarted;
       const programs = [...activeClients.keys()].map(({ program }) => program);
-      return delta && isWorkAfterReplacement ? { commands: delta.commands, programs } : undefined;
+      return delta && isActiveAfterReplacement ? { commands: delta.commands, programs } : undefined;
     }
     if (previousSample && delta) {
       if (sample.isMaster && !previousSample.isMaster) this.trackers.recoveredAt = at;
@@ -180,8 +184,8 @@ export class SampledProgramLog {
         );
       const attributedErrors = errorsByProgram?.get(program) ?? [];
       if (previousSample && delta)
-        program.refused = withRefusals(
-          program.refused,
+        program.refusedSpans = withRefusals(
+          program.refusedSpans,
           previousSample,
           sample,
           delta,
@@ -195,8 +199,8 @@ export class SampledProgramLog {
   /** Notes that a node did not respond, so that its connections are of no use to any program. */
   markUnreachable(node: string): void {
     this.#unreachableNodes.add(node);
-    this.succession.markUnreachable(node);
-    for (const { connections } of this.#programs.values()) connections.delete(node);
+    this.masterReplacements.markUnreachable(node);
+    for (const { connectionCountByNode: connections } of this.#programs.values()) connections.delete(node);
   }
 
   /** Drops the spans that ended before a time (ms since 1970), and programs that have not been seen since. */
@@ -204,10 +208,10 @@ export class SampledProgramLog {
     for (const [key, program] of this.#programs) {
       const endsAfterCutoff = ({ to }: { readonly to: number }) => to >= cutoffAt;
       program.servedSpans = program.servedSpans.filter(endsAfterCutoff);
-      program.refused = program.refused.filter(endsAfterCutoff);
+      program.refusedSpans = program.refusedSpans.filter(endsAfterCutoff);
       for (const [id, period] of program.blockingPeriodByConnection)
         if (!endsAfterCutoff(period)) program.blockingPeriodByConnection.delete(id);
-      if (program.servedSpans.length + program.connections.size === 0) this.#programs.delete(key);
+      if (program.servedSpans.length + program.connectionCountByNode.size === 0) this.#programs.delete(key);
     }
   }
 
@@ -221,17 +225,17 @@ export class SampledProgramLog {
     for (const program of this.#programs.values()) {
       const count = clientsByProgram.get(program)?.length;
       if (count !== undefined) {
-        program.connections.set(node, count);
+        program.connectionCountByNode.set(node, count);
         program.disconnectedAt = undefined;
-      } else if (program.connections.delete(node) && program.connections.size === 0)
+      } else if (program.connectionCountByNode.delete(node) && program.connectionCountByNode.size === 0)
         program.disconnectedAt = at;
-      const totalConnections = [...program.connections.values()].reduce((sum, one) => sum + one, 0);
+      const totalConnections = [...program.connectionCountByNode.values()].reduce((sum, one) => sum + one, 0);
       program.peakConnections = Math.max(program.peakConnections, totalConnections);
     }
     return clientsByProgram;
   }
 
-  #getOrAddRecord(program: ProgramIdentity): ProgramRecord {
+  #getOrAddRecord(program: ClientProgramIdentity): ProgramRecord {
     return getOrCreate(this.#programs, programIdentityKey(program), () => new ProgramRecord(program));
   }
 }
@@ -250,13 +254,18 @@ function extendSpans(
   );
   const last = spans[lastIndex];
   if (!last || (previousSampleAt ?? newSpan.from) - last.to > SAMPLE_GAP_TOLERANCE_MS)
-    return [...spans, { ...newSpan, commands: newSpan.commands && 0 }].slice(-MAX_SPANS);
+    return [...spans, { ...newSpan, commandCount: newSpan.commandCount && 0 }].slice(-MAX_SPANS);
   const commands =
-    last.commands === undefined || newSpan.commands === undefined
+    last.commandCount === undefined || newSpan.commandCount === undefined
       ? undefined
-      : last.commands + newSpan.commands;
-  const connections = Math.max(last.connections, newSpan.connections);
-  return spans.with(lastIndex, { ...last, to: newSpan.to, commands, connections });
+      : last.commandCount + newSpan.commandCount;
+  const connections = Math.max(last.peakConnections, newSpan.peakConnections);
+  return spans.with(lastIndex, {
+    ...last,
+    to: newSpan.to,
+    commandCount: commands,
+    peakConnections: connections,
+  });
 }
 
 /** @param isRefused whether a connection of the program sent a command that was refused, and none that was executed */
@@ -264,7 +273,7 @@ function withRefusals(
   spans: readonly RefusedSpan[],
   previousSample: NodeSample,
   { node, at }: NodeSample,
-  { refusals }: CounterDelta,
+  { refusalCountByCode: refusals }: CounterDelta,
   attributedErrors: readonly AttributedError[],
   isRefused: boolean,
 ): readonly RefusedSpan[] {
@@ -282,7 +291,7 @@ function withRefusals(
         ? updatedSpans.with(lastIndex, {
             ...last,
             to: at,
-            times: last.times + times,
+            refusalCount: last.refusalCount + times,
             longestGapMs: Math.max(last.longestGapMs, at - last.to),
           })
         : [
@@ -292,9 +301,9 @@ function withRefusals(
               code,
               kind,
               firstSampledAt: at,
-              from: attributed?.from ?? previousSample.at,
+              from: attributed?.since ?? previousSample.at,
               to: at,
-              times,
+              refusalCount: times,
               longestGapMs: 0,
             },
           ];

@@ -4,13 +4,13 @@ import {
   TOPOLOGY_LAB_CLIENT_NAME,
 } from '../../../core/model/parse/client-list';
 import { isEvalshaCommand } from '../../../core/model/parse/monitor';
-import { type CounterDelta, isHousekeepingCommand, type NodeSample } from '../work/node-sample';
+import { type CounterDelta, isSetupOrHealthCommand, type NodeSample } from '../workloads/node-sample';
 
 /** An error that a program gets, although its other commands may work. */
 export interface AttributedError {
   readonly code: string;
   /** Since when, ms since 1970. */
-  readonly from: number;
+  readonly since: number;
   /** Whether the error may just as well belong to another program. */
   readonly mayBelongToOtherProgram: boolean;
 }
@@ -50,10 +50,10 @@ export class RefusalAttributor<Program> {
       if (codes.length === 0) return;
       errorsByProgram.set(program, [
         ...(errorsByProgram.get(program) ?? []),
-        ...codes.map((code) => ({ code, from, mayBelongToOtherProgram })),
+        ...codes.map((code) => ({ code, since: from, mayBelongToOtherProgram })),
       ]);
     };
-    if (delta.refusals.has('NOSCRIPT')) {
+    if (delta.refusalCountByCode.has('NOSCRIPT')) {
       const lastPeriod = this.#noScriptPeriod;
       const from =
         lastPeriod && previousSample.at - lastPeriod.to <= MAX_ERROR_INTERVAL_MS
@@ -67,7 +67,7 @@ export class RefusalAttributor<Program> {
       }
     }
     const errorCodesOf = (commands: readonly string[]): string[] =>
-      [...delta.refusals.keys()].filter((code) =>
+      [...delta.refusalCountByCode.keys()].filter((code) =>
         code === 'NOSCRIPT'
           ? sample.missingScriptCallers === undefined && commands.some(isEvalshaCommand)
           : !CLIENT_HANDLED_ERRORS.includes(code) && commands.length > 0,
@@ -108,7 +108,9 @@ export class RefusalAttributor<Program> {
 const failingCommands = ({ isMaster }: NodeSample, { commands }: CounterDelta): string[] =>
   [...commands]
     .filter(
-      ([name, { done, refused }]) =>
-        refused > 0 && !isHousekeepingCommand(name) && (done === 0 || (!isMaster && !isEvalshaCommand(name))),
+      ([name, { executed: done, refusedOrFailed: refused }]) =>
+        refused > 0 &&
+        !isSetupOrHealthCommand(name) &&
+        (done === 0 || (!isMaster && !isEvalshaCommand(name))),
     )
     .map(([name]) => name);

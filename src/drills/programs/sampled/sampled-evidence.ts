@@ -1,23 +1,23 @@
 import type {
-  ProgramIdentity,
-  ProgramImpact,
+  ClientProgramIdentity,
+  ClientProgramImpact,
   RefusedCommands,
 } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { ProgramEvidence, WaitingCommand, WorkEvidence } from '../evidence';
+import type { ProgramEvidence, WaitingCommand, WorkloadEvidence } from '../evidence';
 import { judgeProgram } from '../judge';
 import { programIdentityKey, programKeyWithoutLibrary } from '../program-identity';
 import { MIN_NOTICEABLE_OUTAGE_MS, wasProgramActive } from '../program-impact';
-import { SUBSCRIBER_CONNECTION_GROUP } from '../work/connection-work';
-import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../work/dropped-writes';
-import { SAMPLE_GAP_TOLERANCE_MS } from '../work/node-sample';
+import { SUBSCRIBER_CONNECTION_GROUP } from '../workloads/connection-activity';
+import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../workloads/dropped-writes';
+import { SAMPLE_GAP_TOLERANCE_MS } from '../workloads/node-sample';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import {
   type JoinedProgramRecord,
   joinRecordsAcrossServerVersions,
   mayContinueUnderOtherIdentity,
 } from './mixed-versions';
-import type { ConnectionLevelLookup } from './monitor-trackers';
+import type { ConnectionsLeftLookup } from './monitor-trackers';
 import { ProgramRecord, type RefusedSpan, type SampledProgramLog, type ServedSpan } from './program-log';
 import {
   countMissingConnections,
@@ -62,11 +62,14 @@ export function evidenceFromSamples(
  * Whether connections are no program of their own: a health check, one that has only just been opened, or one over
  * which Lettuce follows the topology.
  */
-const isAuxiliaryClient = ({ name, library }: ProgramIdentity): boolean =>
+const isAuxiliaryClient = ({ name, library }: ClientProgramIdentity): boolean =>
   (name === '' && library === '') || name.startsWith('lettuce#');
 
 /** On a busy server, a connection can be listed when it has sent its name, but not yet its library and version. */
-const isIncompleteIdentityOf = (identity: ProgramIdentity, fullIdentity: ProgramIdentity): boolean =>
+const isIncompleteIdentityOf = (
+  identity: ClientProgramIdentity,
+  fullIdentity: ClientProgramIdentity,
+): boolean =>
   programKeyWithoutLibrary(identity) === programKeyWithoutLibrary(fullIdentity) &&
   identity.library !== fullIdentity.library &&
   (identity.library === '' || fullIdentity.library.split(' ').includes(identity.library));
@@ -102,7 +105,7 @@ function toWorkloadWithOutage(
     0,
   );
   const averageGapMs = rate > 0 && workload.connectionGroup !== SUBSCRIBER_CONNECTION_GROUP ? 1000 / rate : 0;
-  const stuckOnMaster = period.held?.find(
+  const stuckOnMaster = period.absentMasters?.find(
     (one) =>
       didNodeServeBeforeEvent(workload.servedSpans, one.node, period) &&
       !hasMovedToOtherNode(workload, period, one),
@@ -138,22 +141,25 @@ function programEvidenceOf(
   droppedWrites: readonly DroppedWrites[],
   period: ObservationPeriod,
 ): ProgramEvidence {
-  const { at, until, held = [] } = period;
+  const { faultAt: at, until, absentMasters = [] } = period;
   const programKeys = record.listedIdentities.map(programIdentityKey);
   const parts = sampledWorkloadsOf(record, period).map((workload) =>
     toWorkloadWithOutage(record, workload, period),
   );
-  const connectionLevelOn: ConnectionLevelLookup = (shard) => {
+  const connectionLevelOn: ConnectionsLeftLookup = (shard) => {
     const shardParts = parts.filter((one) => shard === undefined || one.shard === shard);
     const isServed = ({ to }: ServedSpan): boolean => to >= trackers.recoveredAt;
     if (!shardParts.some(({ isOver, servedSpans }) => isOver && servedSpans.some(isServed))) return undefined;
     return shardParts.some(({ missingConnections }) => missingConnections > 0) ? 'fewer' : 'all';
   };
-  const commandEvidence = trackers.evidence({ keys: programKeys, connectionLevelOn }, until);
+  const commandEvidence = trackers.evidence(
+    { identityKeys: programKeys, connectionsLeftOnShard: connectionLevelOn },
+    until,
+  );
   const programDroppedWrites = droppedWrites.filter(({ program }) =>
     programKeys.includes(programIdentityKey(program)),
   );
-  const refusals = record.refused.filter(({ to }) => to >= at);
+  const refusals = record.refusedSpans.filter(({ to }) => to >= at);
   const findLastingRefusal = (kind: RefusedSpan['kind']): RefusedSpan | undefined =>
     refusals.findLast(
       (span) => span.kind === kind && beganAfterEvent(span, period) && isRefusalOngoing(span, period),
@@ -188,39 +194,41 @@ function programEvidenceOf(
       ...(isRecovered && missingConsumerCount > 0 && { missingConsumers: missingConsumerCount }),
       ...(isRecovered && suspectedError && { suspectedError }),
     },
-    work: [
+    workloadEvidence: [
       ...(isTooRare ? [] : parts.toSorted((a, b) => b.forMs - a.forMs)).map((part) =>
         partEvidence(record, part, recentRefusal),
       ),
       // The program may have been idle before, or have used another shard.
       ...(lastingFailure && until - lastingFailure.from > PROGRAM_GONE_TIMEOUT_MS
-        ? [refusedWorkEvidence(lastingFailure)]
+        ? [refusedWorkloadEvidence(lastingFailure)]
         : []),
-      ...commandEvidence.work,
+      ...commandEvidence.workloadEvidence,
     ],
-    waits: [],
-    newWork: commandEvidence.newWork,
+    waitingCommands: [],
+    newCommandLabels: commandEvidence.newCommandLabels,
     stateAtFaultEnd:
-      held.length > 0
+      absentMasters.length > 0
         ? {
-            work: record.listedIdentities.flatMap(
-              (one) => period.workAtFaultEnd?.get(programIdentityKey(one)) ?? [],
+            workloadEvidence: record.listedIdentities.flatMap(
+              (one) => period.workloadsAtFaultEnd?.get(programIdentityKey(one)) ?? [],
             ),
             // Errors that only the new master can have given show that the program had reached it.
-            waits: strandedParts
+            waitingCommands: strandedParts
               .filter(
                 ({ shard }) =>
-                  !commandEvidence.work.some((one) => one.shard === shard && one.error && one.isCertain),
+                  !commandEvidence.workloadEvidence.some(
+                    (one) => one.shard === shard && one.error && one.isCertain,
+                  ),
               )
               .flatMap((part) => inferWaits(record, part, period)),
           }
         : undefined,
-    pauseMs: Math.max(0, ...parts.map(({ pauseMs }) => pauseMs)),
-    hasLookalike: mayContinueUnderOtherIdentity(record, period),
-    isMoving: isStillReconnecting,
-    isLingering:
+    longestIdleMs: Math.max(0, ...parts.map(({ pauseMs }) => pauseMs)),
+    mayHaveOtherIdentity: mayContinueUnderOtherIdentity(record, period),
+    mayBeReconnecting: isStillReconnecting,
+    mayReadOldConnection:
       !isStillReconnecting && wasStillReconnecting(record, parts, period, until - CLIENT_LINGER_DURATION_MS),
-    wroteTo: (node) =>
+    mayHaveWrittenTo: (node) =>
       parts.some(
         ({ connectionGroup, servedSpans }) =>
           connectionGroup !== SUBSCRIBER_CONNECTION_GROUP &&
@@ -230,44 +238,44 @@ function programEvidenceOf(
 }
 
 /** Samples show that connections are served, but not with what. */
-const UNLABELED_WORK = { label: undefined, isCertain: true, hasClientMoved: false } as const;
+const UNLABELED_WORKLOAD = { label: undefined, isCertain: true, hasClientMoved: false } as const;
 
 /** @param refusal the error that the program still gets, if any */
 function partEvidence(
-  { connections }: JoinedProgramRecord,
+  { connectionCountByNode: connections }: JoinedProgramRecord,
   part: WorkloadWithOutage,
   refusal: RefusedSpan | undefined,
-): WorkEvidence {
+): WorkloadEvidence {
   const { isOver, from, forMs, node, shard, coversNode } = part;
   return {
-    ...UNLABELED_WORK,
+    ...UNLABELED_WORKLOAD,
     kind: part.connectionGroup === SUBSCRIBER_CONNECTION_GROUP ? 'subscription' : 'command',
     shard,
     node,
     // A break is only open once it is longer than usual.
-    baseline: { perSecond: 0, overdueMs: 0 },
-    servedAgain: isOver ? 'regularly' : 'never',
-    quietMs: isOver ? 0 : forMs,
+    baseline: { perSecond: 0, stoppedAfterMs: 0 },
+    servedSinceRecovery: isOver ? 'regularly' : 'never',
+    unservedMs: isOver ? 0 : forMs,
     missedSince: from,
     hasFailedSinceServed: !isOver,
-    error: refusal && !isOver ? { node: refusal.node, code: refusal.code, weight: 'last' } : undefined,
-    outage: { from, ms: isOver ? forMs : 0 },
+    error: refusal && !isOver ? { node: refusal.node, code: refusal.code, recurrence: 'last' } : undefined,
+    longestOutage: { from, ms: isOver ? forMs : 0 },
     connectedTo: [...connections.keys()].find(coversNode),
   };
 }
 
-const refusedWorkEvidence = ({ node, code, from }: RefusedSpan): WorkEvidence => ({
-  ...UNLABELED_WORK,
+const refusedWorkloadEvidence = ({ node, code, from }: RefusedSpan): WorkloadEvidence => ({
+  ...UNLABELED_WORKLOAD,
   kind: 'command',
   shard: undefined,
   node,
   baseline: undefined,
-  servedAgain: 'never',
-  quietMs: 0,
+  servedSinceRecovery: 'never',
+  unservedMs: 0,
   missedSince: from,
   hasFailedSinceServed: true,
-  error: { node, code, weight: 'lasting' },
-  outage: { from, ms: 0 },
+  error: { node, code, recurrence: 'lasting' },
+  longestOutage: { from, ms: 0 },
   connectedTo: node,
 });
 
@@ -278,15 +286,16 @@ const refusedWorkEvidence = ({ node, code, from }: RefusedSpan): WorkEvidence =>
 function inferWaits(
   { blockingPeriodByConnection }: JoinedProgramRecord,
   part: WorkloadWithOutage,
-  { at }: ObservationPeriod,
+  { faultAt: at }: ObservationPeriod,
 ): WaitingCommand[] {
   const { stuckOnOldMaster: node, from: since, servedSpans } = part;
-  const wait = { on: 'oldMaster', node, since, goesOnElsewhere: false } as const;
+  const wait = { on: 'oldMaster', node, since, continuesOnOtherConnections: false } as const;
   if (part.connectionGroup === SUBSCRIBER_CONNECTION_GROUP) return [{ ...wait, kind: 'subscription' }];
   const blockedCount = [...blockingPeriodByConnection].filter(
     ([id, { from }]) => id.startsWith(`${node} `) && from <= at,
   ).length;
-  const usedCount = servedSpans.findLast((span) => span.node === node && span.from <= at)?.connections ?? 1;
+  const usedCount =
+    servedSpans.findLast((span) => span.node === node && span.from <= at)?.peakConnections ?? 1;
   return [
     ...(usedCount > blockedCount ? [{ ...wait, kind: 'command' } as const] : []),
     ...(blockedCount > 0 ? [{ ...wait, kind: 'blocking' } as const] : []),
@@ -296,7 +305,7 @@ function inferWaits(
 /** One total for each node and error, the most recent last. */
 function sumRefusals(refusals: readonly RefusedSpan[]): RefusedCommands[] {
   const totals = new Map<string, RefusedCommands>();
-  for (const { node, code, times, kind } of refusals.toSorted((a, b) => a.to - b.to)) {
+  for (const { node, code, refusalCount: times, kind } of refusals.toSorted((a, b) => a.to - b.to)) {
     const key = `${node} ${code}`;
     const previous = totals.get(key);
     const doubtful = kind === 'doubtful' && (!previous || previous.doubtful);
@@ -313,10 +322,10 @@ function commandRateBefore(
   const spansBefore = servedSpans.filter(
     ({ from, connectionGroup }) => from <= at && connectionGroup !== SUBSCRIBER_CONNECTION_GROUP,
   );
-  if (spansBefore.some(({ commands }) => commands === undefined)) return undefined;
+  if (spansBefore.some(({ commandCount: commands }) => commands === undefined)) return undefined;
   const rate = [...Map.groupBy(spansBefore, ({ node }) => node)].reduce((sum, [name, spans]) => {
     const ms = Math.max(...spans.map(({ to }) => to)) - Math.min(...spans.map(({ from }) => from));
-    const commands = spans.reduce((total, span) => total + (span.commands ?? 0), 0);
+    const commands = spans.reduce((total, span) => total + (span.commandCount ?? 0), 0);
     return sum + (ms > 0 ? (commands * 1000) / ms : (baselineRateByNode.get(name) ?? 0));
   }, 0);
   return Math.round(rate * 10) / 10;
@@ -326,7 +335,7 @@ function commandRateBefore(
 const UNUSUAL_GAP_FACTOR = 5;
 
 /** Errors that a program got before the event are not its effect. */
-const beganAfterEvent = ({ from }: RefusedSpan, { at }: ObservationPeriod): boolean =>
+const beganAfterEvent = ({ from }: RefusedSpan, { faultAt: at }: ObservationPeriod): boolean =>
   from >= at - SAMPLE_GAP_TOLERANCE_MS;
 
 const isRefusalOngoing = ({ to, longestGapMs }: RefusedSpan, { until }: ObservationPeriod): boolean =>
@@ -334,7 +343,7 @@ const isRefusalOngoing = ({ to, longestGapMs }: RefusedSpan, { until }: Observat
 
 /** Returns the periods in which a workload was served without getting errors as well. */
 function spansWithoutFailures(
-  { servedSpans, refused }: SampledWorkload,
+  { servedSpans, refusedSpans: refused }: SampledWorkload,
   period: ObservationPeriod,
 ): readonly ServedSpan[] {
   return refused
@@ -344,7 +353,8 @@ function spansWithoutFailures(
       return spans.flatMap((span) => {
         if (span.to < failure.from || span.from > end) return span;
         // The commands that precede the first error on a new connection are no recovery.
-        const keepsSpanStart = span.from <= period.at || failure.from - span.from > SAMPLE_GAP_TOLERANCE_MS;
+        const keepsSpanStart =
+          span.from <= period.faultAt || failure.from - span.from > SAMPLE_GAP_TOLERANCE_MS;
         return [
           ...(keepsSpanStart ? [{ ...span, to: Math.max(span.from, failure.from) }] : []),
           ...(span.to > end ? [{ ...span, from: end }] : []),
@@ -360,7 +370,7 @@ function spansWithoutFailures(
 function findLongestOutage(
   spans: readonly ServedSpan[],
   averageGapMs: number,
-  { at, until, goneAfterMs = PROGRAM_GONE_TIMEOUT_MS }: ObservationPeriod,
+  { faultAt: at, until, goneAfterMs = PROGRAM_GONE_TIMEOUT_MS }: ObservationPeriod,
 ) {
   const [first, ...rest] = spans.toSorted((a, b) => a.from - b.from);
   let servedUntil = first?.to ?? until;
@@ -391,13 +401,19 @@ function countLostWrites(
   record: ProgramRecord,
   droppedWrites: readonly DroppedWrites[],
   period: ObservationPeriod,
-): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites'> {
+): Pick<ClientProgramImpact, 'lostWrites' | 'possiblyLostWrites'> {
   let lost = 0;
   let possiblyLost = 0;
   const workloads = sampledWorkloadsOf(record, period).filter(
     ({ connectionGroup }) => connectionGroup !== SUBSCRIBER_CONNECTION_GROUP,
   );
-  for (const { node, at, writes, acknowledgment, inFlightWrites = 0 } of droppedWrites) {
+  for (const {
+    node,
+    firstWriteAt: at,
+    writeCount: writes,
+    acknowledgment,
+    inFlightWrites = 0,
+  } of droppedWrites) {
     const nodeWorkloads = workloads.filter(({ coversNode }) => coversNode(node));
     const hadMovedBy = (until: number): boolean =>
       nodeWorkloads.length > 0 &&

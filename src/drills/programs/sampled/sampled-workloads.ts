@@ -1,12 +1,12 @@
-import type { WorkEvidence } from '../evidence';
-import { overdueAfterMs } from '../work/arrival-times';
-import { SUBSCRIBER_CONNECTION_GROUP } from '../work/connection-work';
-import { SAMPLE_GAP_TOLERANCE_MS } from '../work/node-sample';
+import type { WorkloadEvidence } from '../evidence';
+import { overdueAfterMs } from '../workloads/arrival-times';
+import { SUBSCRIBER_CONNECTION_GROUP } from '../workloads/connection-activity';
+import { SAMPLE_GAP_TOLERANCE_MS } from '../workloads/node-sample';
 import type { ProgramRecord, RefusedSpan, ServedSpan } from './program-log';
 
 export interface ObservationPeriod {
   /** When the event happened that may have affected programs, ms since 1970. */
-  readonly at: number;
+  readonly faultAt: number;
   /** When observation ended, ms since 1970. */
   readonly until: number;
   /**
@@ -18,9 +18,9 @@ export interface ObservationPeriod {
   readonly goneAfterMs?: number;
   /** The masters that a drill has broken. */
   readonly faultedMasters?: readonly string[];
-  readonly held?: readonly AbsentMaster[];
+  readonly absentMasters?: readonly AbsentMaster[];
   /** The evidence of each program's commands when its time to move was up, by the program's key. */
-  readonly workAtFaultEnd?: ReadonlyMap<string, readonly WorkEvidence[]>;
+  readonly workloadsAtFaultEnd?: ReadonlyMap<string, readonly WorkloadEvidence[]>;
 }
 
 /** A master that a drill kept away after it had been replaced, and until when (ms since 1970). */
@@ -41,13 +41,13 @@ export interface SampledWorkload {
   readonly shard: number | undefined;
   readonly coversNode: (node: string) => boolean;
   readonly servedSpans: readonly ServedSpan[];
-  readonly refused: readonly RefusedSpan[];
+  readonly refusedSpans: readonly RefusedSpan[];
 }
 
 /** The workloads of a program that were going on at the event. */
 export function sampledWorkloadsOf(
-  { servedSpans, refused, disconnectedAt }: ProgramRecord,
-  { at, shardOf }: ObservationPeriod,
+  { servedSpans, refusedSpans: refused, disconnectedAt }: ProgramRecord,
+  { faultAt: at, shardOf }: ObservationPeriod,
 ): SampledWorkload[] {
   if (disconnectedAt !== undefined && disconnectedAt < at) return [];
   const workloads = new Map<string, SampledWorkload>();
@@ -63,7 +63,7 @@ export function sampledWorkloadsOf(
       servedSpans: servedSpans.filter(
         (span) => span.connectionGroup === connectionGroup && coversNode(span.node),
       ),
-      refused: isSubscription ? [] : refused.filter((span) => coversNode(span.node) && span.to >= at),
+      refusedSpans: isSubscription ? [] : refused.filter((span) => coversNode(span.node) && span.to >= at),
     });
   }
   const ongoing = [...workloads.values()].filter((workload) => !hadWorkloadEndedBefore(workload, at));
@@ -85,13 +85,13 @@ function hadWorkloadEndedBefore({ servedSpans }: SampledWorkload, at: number): b
 export const didNodeServeBeforeEvent = (
   served: readonly ServedSpan[],
   node: string,
-  { at }: ObservationPeriod,
+  { faultAt: at }: ObservationPeriod,
 ): boolean => served.some((span) => span.node === node && span.from <= at);
 
 /** Errors of a cluster that is down or redirects do not show that a program has found the new master. */
 export const hasMovedToOtherNode = (
-  { servedSpans, refused }: Pick<SampledWorkload, 'servedSpans' | 'refused'>,
-  { at }: ObservationPeriod,
+  { servedSpans, refusedSpans: refused }: Pick<SampledWorkload, 'servedSpans' | 'refusedSpans'>,
+  { faultAt: at }: ObservationPeriod,
   { node, until }: AbsentMaster,
 ): boolean =>
   [...servedSpans, ...refused.filter(({ kind, code }) => kind === 'failing' && code !== 'CLUSTERDOWN')].some(
@@ -101,7 +101,7 @@ export const hasMovedToOtherNode = (
 /** How many fewer connections a workload uses in the end than at the event. */
 export function countMissingConnections(
   { servedSpans }: SampledWorkload,
-  { at, until }: ObservationPeriod,
+  { faultAt: at, until }: ObservationPeriod,
 ): number {
   const connectionsAt = (moment: number): number => {
     const startedSpans = servedSpans.filter(({ from }) => from <= moment);
@@ -109,7 +109,7 @@ export function countMissingConnections(
     const byNode = new Map(
       startedSpans
         .filter(({ to }) => to >= lastServedAt - SAMPLE_GAP_TOLERANCE_MS)
-        .map((span) => [`${span.node} ${span.library}`, span.connections]),
+        .map((span) => [`${span.node} ${span.library}`, span.peakConnections]),
     );
     return [...byNode.values()].reduce((sum, one) => sum + one, 0);
   };
@@ -122,13 +122,13 @@ export function countMissingConnections(
  */
 export function countMissingConsumers(
   { blockingPeriodByConnection }: ProgramRecord,
-  { at, until, held = [] }: ObservationPeriod,
+  { faultAt: at, until, absentMasters = [] }: ObservationPeriod,
 ): number {
   const consumersAt = (moment: number, withinMs: number): number =>
     [...blockingPeriodByConnection.values()].filter(
       ({ from, to }) => from <= moment && to >= moment - withinMs,
     ).length;
-  const countsAfterwards = [until, ...held.map((one) => one.until)].map((moment) =>
+  const countsAfterwards = [until, ...absentMasters.map((one) => one.until)].map((moment) =>
     consumersAt(moment, PROGRAM_GONE_TIMEOUT_MS),
   );
   return Math.max(0, consumersAt(at, SAMPLE_GAP_TOLERANCE_MS) - Math.min(...countsAfterwards));

@@ -31,7 +31,7 @@ export const EXERCISE_FILE_FORMAT: JsonFileFormat<ExercisePlan> = {
     if ((packRecordsForLabel([plan])?.length ?? Number.POSITIVE_INFINITY) > MAX_PACKED_PLAN_LENGTH)
       problems.push({
         path: [],
-        what: text(
+        message: text(
           '{0}. {1}',
           text('The exercise is too large to be stored'),
           text('Shorten its texts, or split it into two.'),
@@ -54,5 +54,5 @@ function checkTopology(fields: Record<string, unknown>): FieldCheckResult {
     forbiddenField === 'name'
       ? text('The topology of an exercise has no “name”: it gets one when the exercise starts.')
       : text('An exercise may not read files, so it has no “seed”. Write its keys in “prepare”.');
-  return { problems: [{ path: [forbiddenField], isInFieldName: true, what: message }] };
+  return { problems: [{ path: [forbiddenField], isInFieldName: true, message }] };
 }

@@ -27,7 +27,7 @@ import {
 } from '../../../topologies/topology-file/topology-fields';
 import { splitCommandLine } from '../../console/command-line';
 import { decodeUtf8 } from '../../console/typed-command';
-import { WIRING_EXERCISE_BY_SHAPE } from '../plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../plan-of';
 import { whyCommandNotAllowed, whySettingNotAllowed } from '../runner/allowed-commands';
 import { hasReplyCondition } from '../runner/commands';
 
@@ -69,13 +69,13 @@ export class ExerciseValidator {
   }
 
   #addProblem(path: FieldPath, message: Text | undefined | false | ''): void {
-    if (message && this.problems.length < MAX_FIELD_PROBLEMS) this.problems.push({ path, what: message });
+    if (message && this.problems.length < MAX_FIELD_PROBLEMS) this.problems.push({ path, message });
   }
 
   /** The code behind these checks knows only our own steps and nodes. */
   #checkBuiltInPlan({ kind, topology: { image: _, ...topology }, prepare, steps }: ExercisePlan): void {
     const builtInStepIds = BUILT_IN_EXERCISE_STEPS[this.spec.shape];
-    const wiringTopology = WIRING_EXERCISE_BY_SHAPE[this.spec.shape].topology;
+    const wiringTopology = SETUP_EXERCISE_BY_SHAPE[this.spec.shape].topology;
     const mustBeMessage = (field: string, value: unknown): Text =>
       text('With “builtIn” checks, “{0}” must be {1}.', field, JSON.stringify(value));
     const forbiddenMessage = (field: string): Text =>

@@ -47,7 +47,7 @@ export function readFieldsBySchema(
   const addTypeProblem = (expected: Text, suggestion?: string): void =>
     void problems.push({
       path,
-      what: withDidYouMean(text('“{0}” must be {1}.', fieldNameAt(path), expected), suggestion),
+      message: withDidYouMean(text('“{0}” must be {1}.', fieldNameAt(path), expected), suggestion),
     });
   switch (def.type) {
     case 'optional':
@@ -92,7 +92,7 @@ function readObject(
     if (value === null && writtenName === 'is')
       problems.push({
         path: [...path, writtenName],
-        what: text('For a missing key, write {0}.', '"is": "(nil)"'),
+        message: text('For a missing key, write {0}.', '"is": "(nil)"'),
       });
     if (value === null || writtenName === '$schema' || problems.length >= MAX_FIELD_PROBLEMS) continue;
     const name = /^zh[-_]cn$/i.test(writtenName) ? 'zh-cn' : writtenName;
@@ -105,12 +105,12 @@ function readObject(
       const messageWithHint = suggestion
         ? withDidYouMean(message, suggestion)
         : text('{0} The fields are {1}.', message, nameList(knownFields));
-      problems.push({ path: [...path, writtenName], isInFieldName: true, what: messageWithHint });
+      problems.push({ path: [...path, writtenName], isInFieldName: true, message: messageWithHint });
     }
   }
   for (const [name, schema] of Object.entries(shape))
     if (zodDefOf(schema).type !== 'optional' && !(name in fields) && !mistypedFields.has(name))
-      problems.push({ path, what: text('“{0}” is missing.', name) });
+      problems.push({ path, message: text('“{0}” is missing.', name) });
   return fields;
 }
 
@@ -140,7 +140,7 @@ function chooseUnionOption(
   problems.push({
     path: wrongField ? [...path, wrongField] : path,
     ...(wrongField && { isInFieldName: true }),
-    what: withDidYouMean(message, suggestion),
+    message: withDidYouMean(message, suggestion),
   });
   return undefined;
 }

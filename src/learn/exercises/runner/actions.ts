@@ -23,12 +23,16 @@ import type {
 } from '../../../core/stored/exercise-plan';
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { poll } from '../../../core/wait';
+import type { OperationScope } from '../../../topologies/nodes/operation-scope';
 import { rethrowAsFailure } from '../../../topologies/nodes/server-errors';
-import type { Work } from '../../../topologies/nodes/task';
-import { settleAll } from '../../../topologies/nodes/wait';
-import { cutOffNodes, removePartition } from '../../../topologies/partition/cut';
+import { awaitAllThenThrow } from '../../../topologies/nodes/wait';
+import { cutOffNodes, removePartition } from '../../../topologies/partition/cut-off-nodes';
 import { planPartition } from '../../../topologies/partition/plan-partition';
-import { confirmKilled, confirmNodesStarted, confirmStopped } from '../../../topologies/verify/node-states';
+import {
+  confirmNodesKilled,
+  confirmNodesStarted,
+  confirmNodesStopped,
+} from '../../../topologies/verify/node-states';
 import { type ExerciseCheckResult, runExerciseChecks } from './checks';
 import { ExerciseConnections, truncateRecordedReply } from './clients';
 import { compareReplyToExpectation, hasReplyCondition, sendExerciseCommand } from './commands';
@@ -42,13 +46,13 @@ const REPLY_TIMEOUT_MS = 30_000;
 
 export interface ActionRunnerOptions {
   /** Whether an error that the action does not expect ends the run. Otherwise it is evidence. */
-  readonly isStrict: boolean;
+  readonly failsOnUnexpectedError: boolean;
   readonly onReply: (reply: RecordedReply, isError: boolean) => void;
 }
 
 type ActionWith<Field extends string> = Extract<ExerciseAction, Record<Field, unknown>>;
 
-export class UnexpectedReply extends Failure {
+export class UnexpectedReplyFailure extends Failure {
   constructor(readonly difference: Text) {
     super(text('A server did not reply as the exercise expects'), {
       next: text('{0} If you have changed the servers, undo that, or begin the exercise again.', difference),
@@ -71,7 +75,7 @@ export class ExerciseActionRunner {
     for (const action of actions) {
       throwIfCancelled(this.operation.signal);
       await this.operation.assertLockHeld?.();
-      const topology = await this.app.monitor.query(this.topologyId, { retry: true });
+      const topology = await this.app.monitor.queryNodesOrThrow(this.topologyId, { retry: true });
       if ('wait' in action) await this.#waitForCheck(action.wait);
       else if ('run' in action) await this.#runCommands(action, topology, connections);
       else if ('traffic' in action) await this.#sendTraffic(action, topology);
@@ -80,19 +84,23 @@ export class ExerciseActionRunner {
   }
 
   async #waitForCheck(check: ExerciseCheck): Promise<void> {
-    const { signal, step } = this.operation;
+    const { signal, reportStep: step } = this.operation;
     const runCheck = async (): Promise<ExerciseCheckResult> => {
-      const topology = await this.app.monitor.query(this.topologyId);
+      const topology = await this.app.monitor.queryNodesOrThrow(this.topologyId);
       const result = await runExerciseChecks(this.app, topology, [check], signal);
-      if (result.missing) step(text('Waiting. {0}', result.missing));
+      if (result.failureReason) step(text('Waiting. {0}', result.failureReason));
       return result;
     };
-    const { missing, seen } = await poll(runCheck, (one) => !one.missing, {
-      timeoutMs: EXERCISE_CHECK_TIMEOUT_MS,
-      everyMs: 200,
-      signal,
-    });
-    if (missing) throw new UnexpectedReply(missing);
+    const { failureReason: missing, recordedReplies: seen } = await poll(
+      runCheck,
+      (one) => !one.failureReason,
+      {
+        timeoutMs: EXERCISE_CHECK_TIMEOUT_MS,
+        intervalMs: 200,
+        signal,
+      },
+    );
+    if (missing) throw new UnexpectedReplyFailure(missing);
     for (const reply of seen) this.options.onReply(reply, false);
   }
 
@@ -106,7 +114,7 @@ export class ExerciseActionRunner {
     for (const node of requireSelectedNodes(on, topology))
       for (const [i, line] of lines.entries()) {
         const response = await sendExerciseCommand(
-          { clients: connections, topology, on, isForCheck: false },
+          { connections, topology, nodeSelector: on, isForCheck: false },
           node,
           line,
         );
@@ -114,8 +122,8 @@ export class ExerciseActionRunner {
         const { seen, mismatchMessage } = compareReplyToExpectation(response, expectation, topology);
         const isError = response.reply.kind === 'error';
         this.options.onReply(truncateRecordedReply(seen), isError);
-        if (mismatchMessage) throw new UnexpectedReply(mismatchMessage);
-        if (isError && this.options.isStrict && !hasReplyCondition(expectation))
+        if (mismatchMessage) throw new UnexpectedReplyFailure(mismatchMessage);
+        if (isError && this.options.failsOnUnexpectedError && !hasReplyCondition(expectation))
           throw new Failure(text('{0} refused {1}', seen.node, seen.line), { why: seen.reply[0] });
       }
   }
@@ -136,7 +144,7 @@ export class ExerciseActionRunner {
       const connection = await this.app.monitor.connectionTo(id);
       const commands = nodeKeys.map((key) => ['SET', key, value]);
       const replies = await connection
-        .batch(commands, REPLY_TIMEOUT_MS)
+        .runAllSettled(commands, REPLY_TIMEOUT_MS)
         .catch(rethrowAsFailure(text('{0} did not reply to {1}', name, line)));
       const replyTexts = replies.map((reply) =>
         reply instanceof ServerError ? reply.message : String(reply),
@@ -146,10 +154,10 @@ export class ExerciseActionRunner {
       );
       const isError = replies.some((reply) => reply instanceof ServerError);
       this.options.onReply(truncateRecordedReply({ node: name, line, reply: replyCountLines }), isError);
-      const expectedText = contains ?? (this.options.isStrict ? 'OK' : '');
+      const expectedText = contains ?? (this.options.failsOnUnexpectedError ? 'OK' : '');
       const unexpectedReply = replyTexts.find((one) => !one.includes(expectedText));
       if (unexpectedReply)
-        throw new UnexpectedReply(
+        throw new UnexpectedReplyFailure(
           text('On {0}, {1} gives “{2}”, without “{3}”.', name, line, unexpectedReply, expectedText),
         );
     }
@@ -165,7 +173,8 @@ export class ExerciseActionRunner {
     const nodes = requireSelectedNodes(action.on, topology);
     if (action.do === 'partition') {
       const ids = nodes.map(({ id }) => id);
-      const isAlreadyPartitioned = topology.partition?.nodes.toSorted().join() === ids.toSorted().join();
+      const isAlreadyPartitioned =
+        topology.partition?.cutOffNodeIds.toSorted().join() === ids.toSorted().join();
       if (!isAlreadyPartitioned)
         await cutOffNodes({ monitor, operation: this.operation }, planPartition(topology, ids));
       return reportLine(
@@ -173,7 +182,7 @@ export class ExerciseActionRunner {
       );
     }
     const line = `docker ${action.do} ${nodes.map((node) => requireContainer(node).name).join(' ')}`;
-    this.operation.step(text('{0}', line));
+    this.operation.reportStep(text('{0}', line));
     await applyContainerAction({ monitor, operation: this.operation }, action.do, nodes);
     reportLine(line);
   }
@@ -185,12 +194,12 @@ export class ExerciseActionRunner {
  * @throws Failure, Cancelled
  */
 async function applyContainerAction(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   action: Exclude<(typeof EXERCISE_NODE_ACTIONS)[number], 'partition'>,
   nodes: readonly NodeSnapshot[],
 ): Promise<void> {
   const engine = await monitor.connect();
-  await settleAll(
+  await awaitAllThenThrow(
     nodes.map(async (node) => {
       const { id } = requireContainer(node);
       if (action === 'kill' && isRunningOrPaused(node)) await killContainer(engine, id, 'SIGKILL');
@@ -201,10 +210,10 @@ async function applyContainerAction(
       if (action === 'unpause') await unpauseContainer(engine, id);
     }),
   );
-  await monitor.relist();
+  await monitor.relistTopologies();
   const confirmByAction = {
-    kill: confirmKilled,
-    stop: confirmStopped,
+    kill: confirmNodesKilled,
+    stop: confirmNodesStopped,
     start: confirmNodesStarted,
     restart: confirmNodesStarted,
   };

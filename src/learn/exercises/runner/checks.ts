@@ -15,8 +15,8 @@ import { requireSelectedNodes } from './plan-nodes';
 
 export interface ExerciseCheckResult {
   /** Why the first check that fails does so; undefined if all pass. */
-  readonly missing?: Text | undefined;
-  readonly seen: readonly RecordedReply[];
+  readonly failureReason?: Text | undefined;
+  readonly recordedReplies: readonly RecordedReply[];
 }
 
 /**
@@ -39,14 +39,14 @@ export async function runExerciseChecks(
     const result = await pendingVerdict.catch(catchFailure(describeWithCause));
     if (!Array.isArray(result))
       return {
-        missing: check.missing
+        failureReason: check.missing
           ? planTextWithNodeNames(requireTopologyExists(topology.exercise), check.missing)
           : result,
-        seen: recordedReplies,
+        recordedReplies,
       };
     recordedReplies.push(...result.map(truncateRecordedReply));
   }
-  return { seen: recordedReplies };
+  return { recordedReplies };
 }
 
 /** The replies that show that a check passes, or else why it does not. */
@@ -66,7 +66,7 @@ async function checkReplies(
   const replies: RecordedReply[] = [];
   for (const node of requireSelectedNodes(on, topology)) {
     const response = await sendExerciseCommand(
-      { clients: connections, topology, on, isForCheck: true },
+      { connections, topology, nodeSelector: on, isForCheck: true },
       node,
       line,
     );

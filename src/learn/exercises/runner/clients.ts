@@ -17,7 +17,7 @@ import { formatReplyLikeRedisCli } from '../../console/print-reply';
 import { decodeUtf8, type RespReply } from '../../console/typed-command';
 
 export interface ExerciseCommandResponse {
-  readonly seen: RecordedReply;
+  readonly recordedReply: RecordedReply;
   /** Without passwords. */
   readonly reply: RespReply;
 }
@@ -29,10 +29,14 @@ const MAX_LINE_LENGTH = 300;
 const MAX_LINES = 60;
 
 /** The part of a reply that is kept as evidence. */
-export const truncateRecordedReply = ({ reply, isCut, ...rest }: RecordedReply): RecordedReply => ({
+export const truncateRecordedReply = ({
+  reply,
+  isCut: isTruncated,
+  ...rest
+}: RecordedReply): RecordedReply => ({
   ...rest,
   reply: reply.slice(0, MAX_LINES).map((line) => line.slice(0, MAX_LINE_LENGTH)),
-  isCut: isCut || reply.length > MAX_LINES || reply.some((line) => line.length > MAX_LINE_LENGTH),
+  isCut: isTruncated || reply.length > MAX_LINES || reply.some((line) => line.length > MAX_LINE_LENGTH),
 });
 
 /** An exercise's own connections, one to each node, so that MULTI, ASKING and WAIT work as in redis-cli. */
@@ -48,7 +52,7 @@ export class ExerciseConnections {
 
   /** @throws Failure */
   async passwordOf({ id }: NodeSnapshot): Promise<string | undefined> {
-    return (await this.monitor.targetTo(id)?.login?.())?.password;
+    return (await this.monitor.targetTo(id)?.readLogin?.())?.password;
   }
 
   /** An error of the server is a reply like any other. @throws Failure, Cancelled */
@@ -71,7 +75,7 @@ export class ExerciseConnections {
       const reply = maskPasswordsInReply(response.reply, maskedLine, passwords);
       return {
         reply,
-        seen: {
+        recordedReply: {
           node: name,
           line: maskedLine.line,
           reply: formatReplyLikeRedisCli(reply, maskedLine.args),

@@ -17,15 +17,15 @@ import { fillExercisePlaceholders } from './plan-nodes';
 const MAX_REDIRECTIONS = 5;
 
 export interface ExerciseSendContext {
-  readonly clients: ExerciseConnections;
+  readonly connections: ExerciseConnections;
   readonly topology: TopologySnapshot;
-  readonly on: NodeSelector;
+  readonly nodeSelector: NodeSelector;
   readonly isForCheck: boolean;
 }
 
 /** Sends a line of a plan. Only `current-master` follows redirections. @throws Failure, Cancelled */
 export async function sendExerciseCommand(
-  { clients, topology, on, isForCheck }: ExerciseSendContext,
+  { connections: clients, topology, nodeSelector: on, isForCheck }: ExerciseSendContext,
   firstNode: NodeSnapshot,
   line: string,
 ): Promise<ExerciseCommandResponse> {
@@ -81,10 +81,10 @@ export const hasReplyCondition = ({ is, contains, atLeast }: ReplyExpectation): 
 
 /** @returns the reply, or only the field that is compared, and how it differs from what is expected */
 export function compareReplyToExpectation(
-  { seen, reply }: ExerciseCommandResponse,
+  { recordedReply: seen, reply }: ExerciseCommandResponse,
   { field, is, contains, atLeast }: ReplyExpectation,
   topology: TopologySnapshot,
-): { readonly seen: ExerciseCommandResponse['seen']; readonly mismatchMessage?: Text | undefined } {
+): { readonly seen: ExerciseCommandResponse['recordedReply']; readonly mismatchMessage?: Text | undefined } {
   const value = field === undefined ? replyToString(reply) : replyFieldOf(reply, field);
   const { node, line } = seen;
   if (value === undefined)

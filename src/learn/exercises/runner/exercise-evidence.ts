@@ -18,10 +18,10 @@ import { getOrCreate } from '../../../core/model/util/collections';
 import { deepEqual } from '../../../core/model/util/deep-equal';
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { timeLimits } from '../../../core/time-limits';
-import { settleAll } from '../../../topologies/nodes/wait';
+import { awaitAllThenThrow } from '../../../topologies/nodes/wait';
 import { joinCommandLine, splitCommandLine } from '../../console/command-line';
 import { type ConsoleEntry, hasEntrySucceeded } from '../../console/entry';
-import { type ConsoleTranscript, type TranscriptMonitor, transcriptOf } from '../../console/transcript';
+import { type ConsoleTranscript, type TranscriptAccess, transcriptOf } from '../../console/transcript';
 import { decodeUtf8 } from '../../console/typed-command';
 import {
   EVIDENCE_IDS_BY_SHAPE,
@@ -48,7 +48,7 @@ const collections = new WeakMap<ConsoleTranscript, EvidenceCollection>();
  * may end that state. A failure is logged, and tried again next time.
  */
 export async function recordEvidenceForExerciseReport(
-  monitor: TranscriptMonitor,
+  monitor: TranscriptAccess,
   topologyId: string,
 ): Promise<void> {
   const progress = monitor.store.get(topologyId)?.exercise;
@@ -68,7 +68,7 @@ export async function recordEvidenceForExerciseReport(
 }
 
 async function recordEvidence(
-  monitor: TranscriptMonitor,
+  monitor: TranscriptAccess,
   topologyId: string,
   id: ExerciseEvidenceId,
   collectedIds: Set<string>,
@@ -121,7 +121,7 @@ const repliesIfAllMatch = (replies: RecordedReply[], expected: RegExp): Recorded
 /** Asks the servers of an exercise for evidence, and changes nothing on them. */
 class EvidenceProbes {
   constructor(
-    private readonly monitor: TranscriptMonitor,
+    private readonly monitor: TranscriptAccess,
     private readonly topology: TopologySnapshot,
     private readonly entries: readonly ConsoleEntry[],
   ) {}
@@ -264,10 +264,10 @@ class EvidenceProbes {
 
   async #query(nodes: readonly NodeSnapshot[], line: string, keptLines = /(?:)/): Promise<RecordedReply[]> {
     using clients = new ExerciseConnections(this.monitor, timeLimits.reply, NEVER_ABORTED);
-    const responses = await settleAll(
+    const responses = await awaitAllThenThrow(
       nodes.map((node) => clients.send(node, requireTopologyExists(splitCommandLine(line)))),
     );
-    return responses.map(({ seen }) =>
+    return responses.map(({ recordedReply: seen }) =>
       truncateRecordedReply({ ...seen, reply: seen.reply.filter((one) => keptLines.test(one)) }),
     );
   }

@@ -1,5 +1,5 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { type TranscriptMonitor, transcriptOf } from '../../console/transcript';
+import { type TranscriptAccess, transcriptOf } from '../../console/transcript';
 import { recordEvidenceForExerciseReport } from './exercise-evidence';
 
 /**
@@ -8,7 +8,7 @@ import { recordEvidenceForExerciseReport } from './exercise-evidence';
  * @returns a function that adds the action to the transcripts, once it has succeeded
  */
 export async function prepareToRecordNodeAction(
-  monitor: TranscriptMonitor,
+  monitor: TranscriptAccess,
   verb: string,
   targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
 ): Promise<() => void> {

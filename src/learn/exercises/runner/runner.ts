@@ -116,7 +116,10 @@ async function performActions(
     isAllowedDuringPartition: true,
   };
   await runOperation(app, topology, options, operation, (innerOperation) =>
-    new ExerciseActionRunner(app, topology.id, innerOperation, { isStrict, onReply }).perform(actions),
+    new ExerciseActionRunner(app, topology.id, innerOperation, {
+      failsOnUnexpectedError: isStrict,
+      onReply,
+    }).perform(actions),
   );
   return replies;
 }
@@ -162,7 +165,7 @@ export async function checkAndCompleteCurrentStep(
   topologyId: string,
   signal: AbortSignal,
 ): Promise<Text | undefined> {
-  const topology = await app.monitor.query(topologyId);
+  const topology = await app.monitor.queryNodesOrThrow(topologyId);
   const { exercise: progress } = topology;
   const stepIndex = currentStepIndex(topology);
   if (
@@ -174,7 +177,12 @@ export async function checkAndCompleteCurrentStep(
     return undefined;
   const checks =
     exercisePlanOf(progress).steps[stepIndex]?.check?.flatMap((one) => ('builtIn' in one ? [] : one)) ?? [];
-  const { missing, seen } = await runExerciseChecks(app, topology, checks, signal);
+  const { failureReason: missing, recordedReplies: seen } = await runExerciseChecks(
+    app,
+    topology,
+    checks,
+    signal,
+  );
   if (!missing) await storeAndTrackExerciseNote(app, topology, { kind: 'done', step: stepIndex, seen });
   return missing;
 }
@@ -184,7 +192,7 @@ export async function waitForStepCompletion(
   app: Application,
   topologyId: string,
   stepIndex: number,
-  { signal, step }: OperationContext,
+  { signal, reportStep: step }: OperationContext,
 ): Promise<void> {
   const isDone = (): boolean => (app.monitor.store.get(topologyId)?.exercise?.done ?? 0) > stepIndex;
   const check = async (): Promise<Text | undefined> => {
@@ -192,7 +200,11 @@ export async function waitForStepCompletion(
     if (failureMessage) step(text('Waiting. {0}', failureMessage));
     return failureMessage;
   };
-  const missing = await poll(check, isDone, { timeoutMs: EXERCISE_CHECK_TIMEOUT_MS, everyMs: 200, signal });
+  const missing = await poll(check, isDone, {
+    timeoutMs: EXERCISE_CHECK_TIMEOUT_MS,
+    intervalMs: 200,
+    signal,
+  });
   if (!isDone()) throw new Failure(text('The step is still not done'), { ...(missing && { next: missing }) });
 }
 
@@ -212,7 +224,10 @@ export async function solveStepForLearner(
     const title = planTextWithNodeNames(progress, step.title);
     const describeOutcome = () => ({ severity: 'info' as const, what: text('Done for you: {0}', title) });
     await recordEvidenceForExerciseReport(app.monitor, topologyId);
-    const options = { progressTitle: title, entry: { nodes: [], stepActions: [], describeOutcome } };
+    const options = {
+      progressTitle: title,
+      activityEntry: { nodes: [], actionsShownAsSteps: [], describeOutcome },
+    };
     return runOperation(app, topology, options, operation, (innerOperation) =>
       performBuiltInStep({ monitor: app.monitor, operation: innerOperation }, topologyId, builtInStep),
     );

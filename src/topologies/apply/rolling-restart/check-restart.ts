@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
-import { readTakeDownRecords } from '../../../core/docker/records/take-down-records';
+import { readShutdownRecords } from '../../../core/docker/records/shutdown-records';
 import { changedDirectives } from '../../../core/model/config/edit';
-import { holdRecordsIn } from '../../../core/model/copies/take-down-record';
+import { promotionBlocksIn } from '../../../core/model/copies/shutdown-record';
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
 import { withUntestedVersionAdvice } from '../../../core/model/images/untested-version';
@@ -15,7 +15,7 @@ import { readLoadedModules } from '../../backup/restore/modules';
 import {
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
-  waitForSnapshot,
+  waitForBgsave,
   waitUntilNotSaving,
 } from '../../data-files/consistent-save';
 import { checkPlannedFailover } from '../../failover/check-readiness';
@@ -23,10 +23,10 @@ import { assertNoOpenSlots, planFailover } from '../../failover/plan-failover';
 import { CONFIG_REWRITE_COMMAND } from '../../nodes/commands';
 import { isFullCache } from '../../nodes/memory-limits';
 import { readNodeInfo } from '../../nodes/node-state';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { readServerMemory } from '../../nodes/read-memory';
 import { wrapServerError } from '../../nodes/server-errors';
-import type { Work } from '../../nodes/task';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import { assertImageSupportsTls, ensureImage, readServerVersion } from '../../servers/inspect-image';
 import type { SettingValues } from '../../servers/node-change';
 import { isDataNode, needsImageChange, type RollingRestartChange } from '../../servers/node-change';
@@ -58,7 +58,7 @@ import {
   stoppedNodes,
 } from './restart-plan';
 import { findRollbackStateForImage } from './rollback-state';
-import { type RollingRestartTask, waitUntilSafeToRestart } from './rolling-restart-task';
+import { type RollingRestartScope, waitUntilSafeToRestart } from './rolling-restart-scope';
 import {
   planSettingsTransfers,
   type SettingsTransfer,
@@ -72,12 +72,12 @@ import {
  * @throws Failure if the change is impossible; LossNotAcceptedFailure, Cancelled
  */
 export async function testRollingRestart(
-  { monitor, operation }: Work,
+  { monitor, operation }: OperationScope,
   topologyId: string,
   change: RollingRestartChange,
 ): Promise<RestartTestResult> {
   const engine = await monitor.connect();
-  const queriedTopology = await monitor.query(topologyId, { relist: true });
+  const queriedTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
   assertCreatedHereAndComplete(queriedTopology);
   if (change.image !== undefined) {
     await ensureImage(engine, change.image, operation);
@@ -86,18 +86,18 @@ export async function testRollingRestart(
   }
   // An interrupted restart may have left a replica that cannot be promoted yet. The restart sets that back first.
   const isInterrupted =
-    holdRecordsIn(await readTakeDownRecords(engine, queriedTopology.id)).length > 0 ||
+    promotionBlocksIn(await readShutdownRecords(engine, queriedTopology.id)).length > 0 ||
     (await findNodesWithInterruptedFailover(engine, queriedTopology)).length > 0;
   if (stoppedNodes(queriedTopology).length > 0 || isInterrupted) {
     const remark = text(
       'The change has not been tested yet. It will be tested once all nodes are running again, before any node is restarted.',
     );
-    return { canDowngrade: undefined, notes: [remark] };
+    return { canDowngrade: undefined, consequences: [remark] };
   }
   const outdatedIds = new Set(
     queriedTopology.nodes.filter((node) => needsImageChange(node, change)).map(({ id }) => id),
   );
-  operation.step(text('Checking {0}', queriedTopology.name));
+  operation.reportStep(text('Checking {0}', queriedTopology.name));
   const topology = await waitUntilSafeToRestart(monitor, queriedTopology, outdatedIds, operation.signal);
   return testChange({ monitor, topology, change, operation }).catch(async (error: unknown) => {
     if (error instanceof TrialServerExitFailure && change.image !== undefined)
@@ -116,9 +116,9 @@ export function assertCreatedHereAndComplete({ origin, state, name }: TopologySn
     throw new Failure(text('{0} cannot be changed: it is incomplete, or was created elsewhere.', name));
 }
 
-async function testChange(rollout: RollingRestartTask): Promise<RestartTestResult> {
+async function testChange(rollout: RollingRestartScope): Promise<RestartTestResult> {
   const { monitor, topology, change } = rollout;
-  const { trials, revertingIds, settings } = await testConfigurations(rollout);
+  const { trialOptionsByNodeId: trials, revertingIds, settings } = await testConfigurations(rollout);
   const pendingIds = await findNodesLackingChange(monitor, topology, change, settings);
   const transfers = await planSettingsTransfers(rollout, pendingIds);
   const remarks = transfers.flatMap(settingsTransferRemarks);
@@ -142,7 +142,7 @@ async function testChange(rollout: RollingRestartTask): Promise<RestartTestResul
   const downgrade =
     results.find(({ downgrade }) => downgrade?.isPossible === false)?.downgrade ??
     results.find(({ downgrade }) => downgrade)?.downgrade;
-  const snapshotNodes = results.map(({ source }) => source).join(', ');
+  const snapshotNodes = results.map(({ sourceNodeName: source }) => source).join(', ');
   const allRemarks = [
     ...results.flatMap((result) => result.notes),
     ...(downgrade ? [downgrade.remark] : []),
@@ -150,7 +150,7 @@ async function testChange(rollout: RollingRestartTask): Promise<RestartTestResul
   ];
   return {
     canDowngrade: downgrade?.isPossible,
-    notes: distinctTexts(allRemarks),
+    consequences: distinctTexts(allRemarks),
     trialRemarks: distinctTexts([
       ...results.map(({ image }) =>
         text('A temporary server with {0} has loaded the configuration and the data.', image),
@@ -159,7 +159,7 @@ async function testChange(rollout: RollingRestartTask): Promise<RestartTestResul
         ? [text('For this test, these nodes wrote a snapshot (BGSAVE): {0}.', snapshotNodes)]
         : []),
     ]),
-    settings,
+    reportedSettings: settings,
   };
 }
 
@@ -174,13 +174,15 @@ async function inBatches<T, R>(
 ): Promise<R[]> {
   const results: R[] = [];
   for (let i = 0; i < items.length; i += size)
-    results.push(...(await settleAll(items.slice(i, i + size).map(action))));
+    results.push(...(await awaitAllThenThrow(items.slice(i, i + size).map(action))));
   return results;
 }
 
 /** A trial holds two more copies of a node. Together with the nodes, the trials stay within half of the engine's memory. */
-async function concurrentTrialLimit({ monitor, topology }: RollingRestartTask): Promise<number> {
-  const infos = await settleAll(dataNodes(topology).map((node) => readNodeInfo(monitor, node, 'memory')));
+async function concurrentTrialLimit({ monitor, topology }: RollingRestartScope): Promise<number> {
+  const infos = await awaitAllThenThrow(
+    dataNodes(topology).map((node) => readNodeInfo(monitor, node, 'memory')),
+  );
   const bytes = (field: string): number[] => infos.map((info) => Number(info.get(field)));
   const sizes = bytes('used_memory_rss');
   const spareBytes =
@@ -190,14 +192,14 @@ async function concurrentTrialLimit({ monitor, topology }: RollingRestartTask): 
 
 interface ConfigurationTestResult {
   /** By the id of the node. */
-  readonly trials: ReadonlyMap<string, TrialServerOptions>;
+  readonly trialOptionsByNodeId: ReadonlyMap<string, TrialServerOptions>;
   /** Ids of the replicas that go back to their previous image. They copy their master instead of loading their files. */
   readonly revertingIds: ReadonlySet<string>;
   readonly settings: SettingValues;
 }
 
 /** Nodes that differ only in their address and role are tried once. */
-async function testConfigurations(rollout: RollingRestartTask): Promise<ConfigurationTestResult> {
+async function testConfigurations(rollout: RollingRestartScope): Promise<ConfigurationTestResult> {
   const { monitor, topology, change, operation } = rollout;
   const engine = await monitor.connect();
   const directives = change.config
@@ -220,7 +222,7 @@ async function testConfigurations(rollout: RollingRestartTask): Promise<Configur
   }
   const reportedSettings = await inBatches([...trialsByConfig.values()], MAX_CONCURRENT_TRIALS, (trial) => {
     const { node, image } = trial;
-    operation.step(text('Testing the configuration of {0} with the image {1}', node.name, image));
+    operation.reportStep(text('Testing the configuration of {0} with the image {1}', node.name, image));
     return withTrialServer(monitor, trial, operation.signal, async (server) => {
       await server.connection.run(['PING']);
       if (!isDataNode(node)) return undefined;
@@ -228,7 +230,11 @@ async function testConfigurations(rollout: RollingRestartTask): Promise<Configur
       return readConfigValues(server.connection, directives);
     });
   });
-  return { trials, revertingIds, settings: reportedSettings.findLast(Boolean) ?? new Map() };
+  return {
+    trialOptionsByNodeId: trials,
+    revertingIds,
+    settings: reportedSettings.findLast(Boolean) ?? new Map(),
+  };
 }
 
 /** The commands that a rolling restart and replication need. `rename-command` can take them away. */
@@ -262,7 +268,7 @@ const DATA_FILE_SETTINGS = ['appendonly', 'dbfilename', 'appendfilename', 'appen
 
 /** A master has to be able to fail over or, without replicas, to find its data again. */
 async function assertRestartable(
-  rollout: RollingRestartTask,
+  rollout: RollingRestartScope,
   master: NodeSnapshot,
   settings: SettingValues,
   transfers: readonly SettingsTransfer[],
@@ -293,7 +299,7 @@ async function assertRestartable(
 }
 
 async function rejectedWritesRemarks(
-  { monitor }: RollingRestartTask,
+  { monitor }: RollingRestartScope,
   master: NodeSnapshot,
   replicaCount: number,
 ): Promise<Text[]> {
@@ -318,7 +324,7 @@ interface DowngradeResult {
 
 interface DataTrialResult {
   /** The name of the node whose snapshot was tried. */
-  readonly source: string;
+  readonly sourceNodeName: string;
   readonly image: string;
   readonly notes: readonly Text[];
   /** Undefined if the image stays. */
@@ -327,7 +333,7 @@ interface DataTrialResult {
 
 /** @param firstDowngradeTests the first test of a downgrade to each image */
 async function testDataLoading(
-  rollout: RollingRestartTask,
+  rollout: RollingRestartScope,
   trial: TrialServerOptions,
   master: NodeSnapshot,
   firstDowngradeTests: Map<string, Promise<DowngradeResult>>,
@@ -335,15 +341,15 @@ async function testDataLoading(
   const { monitor, operation } = rollout;
   const { node, image } = trial;
   const { signal } = operation;
-  operation.step(text('Testing whether the image {1} can load the data of {0}', node.name, image));
+  operation.reportStep(text('Testing whether the image {1} can load the data of {0}', node.name, image));
   const source = { name: node.name, connection: await monitor.connectionTo(node.id) };
   const dump = await readDumpFileLocation(source);
   try {
     await waitUntilNotSaving(source, signal);
     await source.connection.run(['BGSAVE']);
-    await waitForSnapshot(source, signal);
+    await waitForBgsave(source, signal);
     const snapshot = { container: requireContainer(node).id, path: posix.join(dump.folder, dump.file) };
-    return await withTrialServer(monitor, { ...trial, snapshot }, signal, async (server) => {
+    return await withTrialServer(monitor, { ...trial, rdbFile: snapshot }, signal, async (server) => {
       const trialModules = (await readLoadedModules(server)).map(({ name }) => name);
       const lostModules = (await readLoadedModules(source)).filter(
         ({ name, loadArgs }) => loadArgs.length > 0 && !trialModules.includes(name),
@@ -353,7 +359,7 @@ async function testDataLoading(
         ...(await assertEnoughMemory(rollout, server, master)),
       ];
       if (!needsImageChange(node, { image }))
-        return { source: node.name, image, notes: remarks, downgrade: undefined };
+        return { sourceNodeName: node.name, image, notes: remarks, downgrade: undefined };
       const testDowngrade = (): Promise<DowngradeResult> =>
         testDowngradeOnTrialServer(rollout, trial, server, dump.file);
       const oldImage = requireContainer(node).image;
@@ -361,7 +367,7 @@ async function testDataLoading(
       const firstResult = await getOrCreate(firstDowngradeTests, oldImage, testDowngrade);
       // One shard is enough to show that a downgrade is impossible. That it is possible depends on the data of each.
       const downgrade = isFirst || !firstResult.isPossible ? firstResult : await testDowngrade();
-      return { source: node.name, image, notes: remarks, downgrade };
+      return { sourceNodeName: node.name, image, notes: remarks, downgrade };
     });
   } finally {
     // Another operation may need the file to take the node's data through a restart.
@@ -381,15 +387,15 @@ async function testDataLoading(
  * @returns the loss, if it is accepted
  */
 async function assertEnoughMemory(
-  { monitor, operation }: RollingRestartTask,
+  { monitor, operation }: RollingRestartScope,
   { name, connection }: TemporaryServer,
   master: NodeSnapshot,
 ): Promise<Text[]> {
   const currentMemory = await readServerMemory(await monitor.connectionTo(master.id));
-  const { used, limit } = await readServerMemory(connection);
+  const { usedBytes: used, maxmemoryBytes: limit } = await readServerMemory(connection);
   if (limit === 0 || used <= limit) return [];
   // The temporary server has another policy, so that it keeps all keys.
-  if (isFullCache({ ...currentMemory, limit }, [currentMemory]))
+  if (isFullCache({ ...currentMemory, maxmemoryBytes: limit }, [currentMemory]))
     return [text('The cache is full, so it goes on evicting keys ({0}).', currentMemory.evictionPolicy)];
   const loss = text(
     '{0} would need {1} of memory, more than its maxmemory of {2}, so keys would be evicted or writes rejected.',
@@ -403,20 +409,20 @@ async function assertEnoughMemory(
 
 /** Starts the node's present image with the files that the new server writes. */
 async function testDowngradeOnTrialServer(
-  { monitor, topology, operation }: RollingRestartTask,
+  { monitor, topology, operation }: RollingRestartScope,
   { node, image }: TrialServerOptions,
   { connection, containerId }: TemporaryServer,
   dumpFile: string,
 ): Promise<DowngradeResult> {
   const engine = await monitor.connect();
   const oldImage = await readContainerImageName(engine, requireContainer(node).id);
-  operation.step(text('Testing a downgrade to {0}', oldImage));
+  operation.reportStep(text('Testing a downgrade to {0}', oldImage));
   await connection.run(['SAVE'], DATA_LOAD_TIMEOUT_MS);
   await connection.run(CONFIG_REWRITE_COMMAND, DATA_LOAD_TIMEOUT_MS);
   const files = await readNodeConfig(engine, node, containerId, TRIAL_DIR);
   const config = await configAfterChange(engine, topology.spec, node, files, { image: oldImage }, image);
   const snapshot = { container: containerId, path: `${TRIAL_DIR}/${dumpFile}` };
-  const trial = { topology, node, image: oldImage, config, snapshot };
+  const trial = { topology, node, image: oldImage, config, rdbFile: snapshot };
   try {
     await withTrialServer(monitor, trial, operation.signal, async () => {});
     const remark = text(

@@ -12,7 +12,7 @@ import { compareReplicaWithMaster, type ReplicaComparison } from '../../compare-
 import { queryInfo } from '../../nodes/keyspace';
 import { infoShowsPositionReached, streamPositionFromInfo } from '../../nodes/master-data';
 import { readNodeInfo } from '../../nodes/node-state';
-import type { Work } from '../../nodes/task';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { readConfigValues } from '../../servers/node-config';
 
 /** A replica does not have what its master has, so it must not take over. */
@@ -80,13 +80,13 @@ export class ReplicaComparer {
    */
   readonly #verifiedLoadKeys = new Set<string>();
 
-  constructor(private readonly work: Work) {}
+  constructor(private readonly scope: OperationScope) {}
 
   /** @throws Failure, and connection errors */
   async recordWritesBeforeRestart(master: NodeSnapshot, replica: NodeSnapshot): Promise<void> {
     this.#writeFingerprintsBeforeRestart.set(
       replica.id,
-      writeFingerprint(await readNodeInfo(this.work.monitor, master, 'all')),
+      writeFingerprint(await readNodeInfo(this.scope.monitor, master, 'all')),
     );
   }
 
@@ -97,7 +97,7 @@ export class ReplicaComparer {
    * @throws Failure, Cancelled, and connection errors
    */
   async compare(master: NodeSnapshot, replica: NodeSnapshot): Promise<ReplicaComparison> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const masterInfo = await readNodeInfo(monitor, master, 'all');
     const build = serverBuildOf(replica, await readNodeInfo(monitor, replica, 'server'));
     const hasOnlyLoadedData = await this.#hasOnlyLoadedData(master, replica, masterInfo);
@@ -120,7 +120,7 @@ export class ReplicaComparer {
     replica: NodeSnapshot,
     masterInfo: InfoFields,
   ): Promise<boolean> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     let replicaInfo = await readNodeInfo(monitor, replica, 'all');
     if (replicaInfo.get('slave_read_only') !== '1') return false;
     for (const { id } of [master, replica]) {

@@ -6,7 +6,7 @@ import { readLoadedModules } from '../../backup/restore/modules';
 import { CONFIG_REWRITE_COMMAND } from '../../nodes/commands';
 import { applyServerSettings, readServerSettings } from '../../nodes/server-settings';
 import { isDataNode } from '../../servers/node-change';
-import { configAfterChange, type NodeConfig, readNodeConfig } from '../../servers/node-config';
+import { configAfterChange, type NodeConfigFiles, readNodeConfig } from '../../servers/node-config';
 import { readContainerImageName } from '../../servers/running-image';
 import { DATA_LOAD_TIMEOUT_MS } from '../../servers/temporary-server';
 import {
@@ -15,7 +15,7 @@ import {
   TRIAL_OVERRIDDEN_DIRECTIVES,
   withTrialServer,
 } from '../../servers/trial-server';
-import type { RollingRestartTask } from './rolling-restart-task';
+import type { RollingRestartScope } from './rolling-restart-scope';
 
 /** A server refuses to exit while it writes its first append-only file. */
 const isExcludedFromTrial = (name: string): boolean =>
@@ -27,8 +27,8 @@ const isExcludedFromTrial = (name: string): boolean =>
  * @returns a function that throws Failure, Cancelled, and connection errors
  */
 export function createLiveConfigReader(
-  rollout: RollingRestartTask,
-): (node: NodeSnapshot) => Promise<NodeConfig> {
+  rollout: RollingRestartScope,
+): (node: NodeSnapshot) => Promise<NodeConfigFiles> {
   const { monitor, topology, operation } = rollout;
   const confCache = new Map<string, string>();
   return async (node) => {

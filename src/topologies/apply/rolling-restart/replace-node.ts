@@ -21,10 +21,10 @@ import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { replicaOfCommand, toNodeRef } from '../../failover/failover-plan';
 import type { NodeInTopology } from '../../nodes/node-handle';
+import type { TopologyOperationScope } from '../../nodes/operation-scope';
 import type { Remark } from '../../nodes/remark';
-import type { Task } from '../../nodes/task';
 import { ConditionNotMet, waitUntil } from '../../nodes/wait';
-import { takeServersDown } from '../../start-stop/take-down';
+import { shutDownServers } from '../../start-stop/shut-down';
 
 /** A node that gets a new container, as it was before that. */
 interface ReplacedNode extends NodeInTopology {
@@ -37,14 +37,14 @@ interface ReplacedNode extends NodeInTopology {
  * @throws DataNotLoadedFailure, Failure, Cancelled
  */
 export async function replaceNodeContainer(
-  task: Task<NodeProvisioner>,
+  scope: TopologyOperationScope<NodeProvisioner>,
   node: NodeSnapshot,
   options: NodeReplacementOptions,
   remarks: Text[],
 ): Promise<string> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = scope;
   const engine = await monitor.connect();
-  const takeDownRemarks: Remark[] = [];
+  const shutdownRemarks: Remark[] = [];
   let createdReplacement: ContainerReplacement | undefined;
   const requireReplacement = (): ContainerReplacement => requireTopologyExists(createdReplacement);
   const replacedNode = { monitor, topology, node };
@@ -58,15 +58,15 @@ export async function replaceNodeContainer(
         operation.signal,
       );
     },
-    start: async (): Promise<void> => options.restore?.(requireReplacement().id),
+    start: async (): Promise<void> => options.afterCommit?.(requireReplacement().id),
   };
   try {
-    const policy = { isPartOfRestart: true, savesBeforeStop: !options.needsNoSnapshot };
-    await takeServersDown(task, [{ node, topology }], policy, steps, takeDownRemarks);
+    const policy = { isPartOfRestart: true, savesBeforeStop: !options.skipsRdbSave };
+    await shutDownServers(scope, [{ node, topology }], policy, steps, shutdownRemarks);
     await requireReplacement().commit();
     return requireReplacement().id;
   } finally {
-    remarks.push(...takeDownRemarks.map(({ what }) => what));
+    remarks.push(...shutdownRemarks.map(({ what }) => what));
     await monitor.relistAfterOperation();
   }
 }
@@ -74,7 +74,13 @@ export async function replaceNodeContainer(
 async function replaceAndWaitForServer(
   replacedNode: ReplacedNode,
   engine: Engine,
-  { containerChanges, prepareNewContainer, beforeStop, undoPreparation, confirm }: NodeReplacementOptions,
+  {
+    containerChanges,
+    prepareNewContainer,
+    beforeStop,
+    undoPreparation,
+    verifyNewServer: confirm,
+  }: NodeReplacementOptions,
   assertDataSaved: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<ContainerReplacement> {
@@ -118,8 +124,12 @@ async function replaceAndWaitForServer(
 }
 
 /** Whether clients may have written to a node's new container, although we could not reach it. */
-async function mayHaveNewWrites(engine: Engine, { answer }: NodeSnapshot, newId: string): Promise<boolean> {
-  if (answer.kind !== 'data' || answer.replication.role !== 'master') return false;
+async function mayHaveNewWrites(
+  engine: Engine,
+  { pollResult }: NodeSnapshot,
+  newId: string,
+): Promise<boolean> {
+  if (pollResult.kind !== 'data' || pollResult.replication.role !== 'master') return false;
   return inspectContainer(engine, newId).then(
     ({ State }) => State.Running,
     () => true,
@@ -151,15 +161,15 @@ export interface NodeReplacementOptions {
   readonly containerChanges: ContainerChanges;
   readonly prepareNewContainer: (newId: string, signal: AbortSignal) => Promise<void>;
   /** Only for a replica: its next server would not load a snapshot. */
-  readonly needsNoSnapshot?: boolean;
+  readonly skipsRdbSave?: boolean;
   /** Runs once the data is saved. If it throws, the node keeps running. */
   readonly beforeStop?: () => Promise<void>;
   /** Reverts what `prepareNewContainer` did to the node's volume. */
   readonly undoPreparation?: () => Promise<void>;
   /** Runs once the new server responds. If it throws, that counts as no response. */
-  readonly confirm?: (newId: string) => Promise<void>;
+  readonly verifyNewServer?: (newId: string) => Promise<void>;
   /** Runs once the new container is there to stay, before its data is checked. */
-  readonly restore?: (newId: string) => Promise<void>;
+  readonly afterCommit?: (newId: string) => Promise<void>;
 }
 
 /** The server has to load its data, and a discovered container has to be discovered again. In ms. */
@@ -176,7 +186,7 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
     async () => {
       try {
         // Fails while the engine is away for a moment, which says nothing about the server.
-        await monitor.relist();
+        await monitor.relistTopologies();
         const currentNode = monitor.store
           .get(topology.id)
           ?.nodes.find((n) => n.container?.id === containerId);
@@ -185,8 +195,8 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
         if (exitReason !== undefined)
           return new Failure(text('{0}: its server exited', node.name), { why: exitReason });
         const connection = await monitor.connectionTo(currentNode.id);
-        const commands = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
-        const [reply] = await connection.batch(commands, 2000);
+        const commands = node.pollResult.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
+        const [reply] = await connection.runAllSettled(commands, 2000);
         if (reply instanceof Error) return new ConditionNotMet(`${node.name}: ${reply.message}`);
         await restoreRole(replacedNode, connection, reply);
         return true;
@@ -194,7 +204,7 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
         return new ConditionNotMet(`${node.name}: ${errorMessage(error)}`);
       }
     },
-    { signal: NEVER_ABORTED, timeoutMs: SERVER_START_TIMEOUT_MS, everyMs: 100 },
+    { signal: NEVER_ABORTED, timeoutMs: SERVER_START_TIMEOUT_MS, pollIntervalMs: 100 },
   );
   if (outcome instanceof Failure) throw outcome;
 }
@@ -210,8 +220,8 @@ async function restoreRole(
   roleReply: unknown,
 ): Promise<void> {
   const { node } = replacedNode;
-  if (node.answer.kind !== 'data' || node.answer.cluster || !Array.isArray(roleReply)) return;
-  const previous = node.answer.replication;
+  if (node.pollResult.kind !== 'data' || node.pollResult.cluster || !Array.isArray(roleReply)) return;
+  const previous = node.pollResult.replication;
   const [currentRole, host, port] = roleReply;
   const previousReplicaOf =
     previous.role === 'replica' &&
@@ -227,5 +237,7 @@ async function restoreRole(
 
 async function hasNewMaster({ monitor, topology: before }: ReplacedNode): Promise<boolean> {
   const formerMasters = mastersOf(before).map(({ name }) => name);
-  return mastersOf(await monitor.query(before.id)).some(({ name }) => !formerMasters.includes(name));
+  return mastersOf(await monitor.queryNodesOrThrow(before.id)).some(
+    ({ name }) => !formerMasters.includes(name),
+  );
 }

@@ -5,8 +5,11 @@ import { nameList, type Text, text } from '../../../core/model/text';
 import { masterOf, shardNodesOf, topologyStructure } from '../../../core/model/topology';
 import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import { removeDumpsUnlessSavePoints } from '../../data-files/discard-sync-snapshots';
-import { releaseHolds, releaseHoldsAfterFailure } from '../../holds/release-holds';
 import { createNodeHandles } from '../../nodes/node-handle';
+import {
+  releasePromotionBlocks,
+  releasePromotionBlocksAfterFailure,
+} from '../../promotion-blocks/release-promotion-blocks';
 import {
   countRejectedCommands,
   ReplicaComparer,
@@ -18,12 +21,12 @@ import { failOverForRestart } from './restart-failover';
 import { restartNodeWithChange } from './restart-node';
 import { nextRestartStep } from './restart-plan';
 import { readRollbackState } from './rollback-state';
-import { type RollingRestartTask, waitUntilSafeToRestart } from './rolling-restart-task';
+import { type RollingRestartScope, waitUntilSafeToRestart } from './rolling-restart-scope';
 
 export interface RestartAllResult {
   /** Names of the nodes, in order. */
-  readonly restarted: readonly string[];
-  readonly failovers: number;
+  readonly restartedNodeNames: readonly string[];
+  readonly failoverCount: number;
   readonly notes: readonly Text[];
 }
 
@@ -31,13 +34,13 @@ export interface RestartAllResult {
 export class ChangeRolledBackFailure extends Failure {}
 
 /** The state of a rolling restart. Its topology is the one before the first restart. */
-interface RestartRun extends RollingRestartTask<NodeProvisioner> {
+interface RestartRun extends RollingRestartScope<NodeProvisioner> {
   /** Ids of the nodes that lack the change. */
-  readonly pendingIds: Set<string>;
+  readonly pendingNodeIds: Set<string>;
   /** Ids of the replicas whose data is yet to be compared with their master's. */
-  readonly uncomparedIds: Set<string>;
+  readonly uncomparedReplicaIds: Set<string>;
   /** Ids of the replicas that differed, and have copied their master anew. */
-  readonly resyncedIds: Set<string>;
+  readonly resyncedReplicaIds: Set<string>;
   readonly comparer: ReplicaComparer;
   readonly notes: Text[];
 }
@@ -48,7 +51,7 @@ interface RestartRun extends RollingRestartTask<NodeProvisioner> {
  * @throws ChangeRolledBackFailure, Failure, Cancelled, and connection errors
  */
 export async function restartNodesOneByOne(
-  rollout: RollingRestartTask<NodeProvisioner>,
+  rollout: RollingRestartScope<NodeProvisioner>,
   nodeIds: ReadonlySet<string>,
 ): Promise<RestartAllResult> {
   const { monitor, topology: initialTopology, operation } = rollout;
@@ -58,9 +61,9 @@ export async function restartNodesOneByOne(
   const comparer = new ReplicaComparer({ monitor, operation });
   const run: RestartRun = {
     ...rollout,
-    pendingIds,
-    uncomparedIds,
-    resyncedIds: new Set(),
+    pendingNodeIds: pendingIds,
+    uncomparedReplicaIds: uncomparedIds,
+    resyncedReplicaIds: new Set(),
     comparer,
     notes: [],
   };
@@ -76,10 +79,10 @@ export async function restartNodesOneByOne(
       )
         continue;
       // The restarted replicas have been barred from promotion since their restart.
-      for (const { what } of await releaseHolds(rollout, initialTopology.id)) run.notes.push(what);
+      for (const { what } of await releasePromotionBlocks(rollout, initialTopology.id)) run.notes.push(what);
       const topology = await waitUntilSafeToRestart(monitor, initialTopology, pendingIds, operation.signal);
       const step = nextRestartStep(topology, pendingIds);
-      if (!step) return { restarted: restartedNodeNames, failovers: demotedIds.size, notes: run.notes };
+      if (!step) return { restartedNodeNames, failoverCount: demotedIds.size, notes: run.notes };
       const { id, name } = step.node;
       if (step.kind === 'failover') {
         if (demotedIds.has(id))
@@ -93,7 +96,7 @@ export async function restartNodesOneByOne(
         run.notes.push(...(await failOverForRestart({ ...rollout, topology }, step, verifySuccessor)));
         demotedIds.add(id);
       } else {
-        operation.step(
+        operation.reportStep(
           text('Restarting {0} ({1} of {2})', name, restartedNodeNames.length + 1, nodeIds.size),
         );
         const master = masterOf(step.node, topology);
@@ -101,7 +104,7 @@ export async function restartNodesOneByOne(
         run.notes.push(...(await restartNodeWithChange(step.node, { ...run, topology })));
         pendingIds.delete(id);
         restartedNodeNames.push(name);
-        operation.step(text('Waiting for {0} to rejoin', name));
+        operation.reportStep(text('Waiting for {0} to rejoin', name));
       }
     }
   } catch (error) {
@@ -116,7 +119,7 @@ export async function restartNodesOneByOne(
               : [],
           );
     } finally {
-      await releaseHoldsAfterFailure(rollout, initialTopology.id);
+      await releasePromotionBlocksAfterFailure(rollout, initialTopology.id);
     }
   }
 }
@@ -134,7 +137,7 @@ const describeRejectedWrites = (replica: NodeSnapshot, master: NodeSnapshot): Te
  * @throws ReplicaDiffersFailure
  */
 async function verifyReplicas(run: RestartRun, topology: TopologySnapshot): Promise<boolean> {
-  const { monitor, operation, pendingIds, resyncedIds } = run;
+  const { monitor, operation, pendingNodeIds: pendingIds, resyncedReplicaIds: resyncedIds } = run;
   const engine = await monitor.connect();
   for (const { master, replicas } of topologyStructure(topology).shards)
     for (const replica of replicas) {
@@ -148,19 +151,19 @@ async function verifyReplicas(run: RestartRun, topology: TopologySnapshot): Prom
       )
         throw mismatch;
       monitor.log.warn(mismatch.message);
-      operation.step(
+      operation.reportStep(
         text('{0} differs from its master {1}, so it is copying all data again', replica.name, master.name),
       );
       await restartNodeWithChange(replica, { ...run, topology, change: {}, startsEmpty: true });
       resyncedIds.add(replica.id);
-      run.uncomparedIds.add(replica.id);
+      run.uncomparedReplicaIds.add(replica.id);
       return false;
     }
   return true;
 }
 
 async function findMismatch(
-  { monitor, comparer, uncomparedIds, notes }: RestartRun,
+  { monitor, comparer, uncomparedReplicaIds: uncomparedIds, notes }: RestartRun,
   topology: TopologySnapshot,
   master: NodeSnapshot,
   replica: NodeSnapshot,
@@ -175,7 +178,7 @@ async function findMismatch(
     return new ReplicaRejectsWritesFailure(describeRejectedWrites(replica, master), { why });
   if (comparison?.kind === 'different') {
     const what = text('After its restart, {0} does not have the same data as {1}', replica.name, master.name);
-    return new ReplicaDiffersFailure(what, { why: comparison.example });
+    return new ReplicaDiffersFailure(what, { why: comparison.firstDifference });
   }
   if (comparison?.kind === 'unchecked') notes.push(comparison.remark);
   if (isFirstCheck)
@@ -192,7 +195,7 @@ async function findMismatch(
  * @returns the failure to report
  */
 async function rollBack(run: RestartRun, mismatch: ReplicaDiffersFailure): Promise<Failure> {
-  const { monitor, topology: initialTopology, pendingIds } = run;
+  const { monitor, topology: initialTopology, pendingNodeIds: pendingIds } = run;
   const operation = { ...run.operation, signal: NEVER_ABORTED };
   const { what, why } = mismatch;
   const engine = await monitor.connect();
@@ -201,7 +204,7 @@ async function rollBack(run: RestartRun, mismatch: ReplicaDiffersFailure): Promi
     const node = topology.nodes.find((one) => one.id === id);
     const rollbackState = node && (await readRollbackState(engine, topology, node));
     if (!node || !rollbackState) continue;
-    operation.step(text('Rolling back the change on {0}', node.name));
+    operation.reportStep(text('Rolling back the change on {0}', node.name));
     await restartNodeWithChange(node, {
       ...run,
       topology,

@@ -24,14 +24,14 @@ import { runFailover } from '../../failover/run-failover';
 import { rewriteNodeConfigs } from '../../failover/save-roles';
 import { redirectSentinels } from '../../failover/sentinel-failover';
 import { promoteToMaster, redirectReplica } from '../../failover/switch-roles';
-import { DROP_CLIENTS_COMMAND } from '../../nodes/commands';
+import { KILL_NORMAL_CLIENTS_COMMAND } from '../../nodes/commands';
 import { createFailoverNodeResolver, createNodeHandles } from '../../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../../nodes/operation-scope';
 import { CLIENT_UNPAUSE_COMMAND } from '../../nodes/pause-commands';
 import { findFailingOverSentinel } from '../../nodes/shard-roles';
-import type { Task, Work } from '../../nodes/task';
 import { ConditionNotMet, waitUntil } from '../../nodes/wait';
 import { serverOwnedTarFile } from '../../servers/node-config';
-import { isStoppedOrDisconnected, STABILIZATION_TIMEOUT_MS } from './rolling-restart-task';
+import { isStoppedOrDisconnected, STABILIZATION_TIMEOUT_MS } from './rolling-restart-scope';
 
 /**
  * A file that is not empty while a master hands over. It tells our unfinished failover from roles that a user has
@@ -63,11 +63,11 @@ export async function findNodesWithInterruptedFailover(
  * @throws Failure, Cancelled
  */
 export async function failOverForRestart(
-  task: Task,
+  topologyScope: TopologyOperationScope,
   { node: master, to }: { readonly node: NodeSnapshot; readonly to: NodeSnapshot },
   verifySuccessor: () => Promise<void>,
 ): Promise<readonly Text[]> {
-  const { monitor, topology, operation } = task;
+  const { monitor, topology, operation } = topologyScope;
   const engine = await monitor.connect();
   const plan = planFailover(topology, to.id);
   if (topology.shape === 'cluster') {
@@ -96,7 +96,7 @@ export async function failOverForRestart(
       throw error;
     // If the old master needs a full sync, it may be unable to read it until it has restarted.
     monitor.log.warn(`${to.name} is master, but: ${errorMessage(error)}`);
-    await finishInterruptedFailover(task, topology.id);
+    await finishInterruptedFailover(topologyScope, topology.id);
     return [
       text(
         '{0} became master, but a check during the failover failed at first: {1}',
@@ -112,20 +112,20 @@ export async function failOverForRestart(
  * new one is promoted, so there is at most one. If there is none, the old one still has every write.
  * @throws Failure, Cancelled, and connection errors
  */
-export async function finishInterruptedFailover(work: Work, topologyId: string): Promise<void> {
-  const { monitor, operation } = work;
+export async function finishInterruptedFailover(scope: OperationScope, topologyId: string): Promise<void> {
+  const { monitor, operation } = scope;
   const engine = await monitor.connect();
   const [oldMaster] = await findNodesWithInterruptedFailover(
     engine,
-    await monitor.query(topologyId, { relist: true }),
+    await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true }),
   );
   if (!oldMaster) return;
   const what = text('Finishing the interrupted failover of {0}', oldMaster.name);
-  operation.step(what);
+  operation.reportStep(what);
   const topology = await waitUntil(
     what,
     async () => {
-      const currentTopology = await monitor.query(topologyId, { relist: true });
+      const currentTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
       const absentNode = currentTopology.nodes.find(isStoppedOrDisconnected);
       if (absentNode)
         throw new Failure(
@@ -142,9 +142,9 @@ export async function finishInterruptedFailover(work: Work, topologyId: string):
         ? new ConditionNotMet('several nodes are master')
         : currentTopology;
     },
-    { signal: operation.signal, timeoutMs: STABILIZATION_TIMEOUT_MS, everyMs: 250 },
+    { signal: operation.signal, timeoutMs: STABILIZATION_TIMEOUT_MS, pollIntervalMs: 250 },
   );
-  const handleOf = await createFailoverNodeResolver({ ...work, topology });
+  const handleOf = await createFailoverNodeResolver({ ...scope, topology });
   const candidates = dataNodes(topology);
   // The nodes may have been used or restarted since, so the old master is only preferred among equals.
   const [mostUpToDateNode = oldMaster] = candidates.toSorted(
@@ -165,12 +165,12 @@ export async function finishInterruptedFailover(work: Work, topologyId: string):
     )
   ) {
     const sentinels = sentinelNodes(topology).map(toNodeRef).map(handleOf);
-    assertChecksPassed([await redirectSentinels({ ...work, topology }, sentinels, master)]);
+    assertChecksPassed([await redirectSentinels({ ...scope, topology }, sentinels, master)]);
   }
   await handleOf(toNodeRef(oldMaster)).sendUnderLock(
     chosenMaster.id === oldMaster.id
       ? [CLIENT_UNPAUSE_COMMAND]
-      : [DROP_CLIENTS_COMMAND, CLIENT_UNPAUSE_COMMAND],
+      : [KILL_NORMAL_CLIENTS_COMMAND, CLIENT_UNPAUSE_COMMAND],
     3000,
   );
   await rewriteNodeConfigs([master, ...replicas], monitor.log);

@@ -10,23 +10,23 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
 import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import {
+  type RdbSaveServer,
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
-  type SnapshotServer,
   waitUntilNotSaving,
 } from '../../data-files/consistent-save';
 import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../data-files/data-files';
-import { EMPTY_SNAPSHOT } from '../../data-files/sync-snapshot';
-import { hasAutomaticFailover, holdReplicaFromPromotion } from '../../holds/holds';
+import { EMPTY_RDB } from '../../data-files/sync-snapshot';
 import { STOP_WRITE_PAUSE_DURATION_MS, writePauseMethodForStop } from '../../nodes/master-data';
 import { readRole } from '../../nodes/node-handle';
 import { writePauseCommands } from '../../nodes/pause-commands';
+import { blockPromotion, hasAutomaticFailover } from '../../promotion-blocks/promotion-blocks';
 import { serverStartCommand } from '../../server-config/server-config';
 import { readImageStartOptions, readServerVersion } from '../../servers/inspect-image';
 import { isDataNode, needsImageChange } from '../../servers/node-change';
 import {
   configAfterChange,
-  type NodeConfig,
+  type NodeConfigFiles,
   nodeConfigTarFiles,
   readConfigValues,
   readNodeConfig,
@@ -45,11 +45,11 @@ import {
   readRollbackState,
   writeRollbackState,
 } from './rollback-state';
-import type { RollingRestartTask } from './rolling-restart-task';
+import type { RollingRestartScope } from './rolling-restart-scope';
 
-interface NodeRestart extends RollingRestartTask<NodeProvisioner> {
+interface NodeRestart extends RollingRestartScope<NodeProvisioner> {
   /** Ids of the nodes that lack the change. */
-  readonly pendingIds: ReadonlySet<string>;
+  readonly pendingNodeIds: ReadonlySet<string>;
   /** For a replica: it gives up its files, and copies its master. */
   readonly startsEmpty?: boolean;
   /** For a replica: the image and configuration that it goes back to. */
@@ -63,11 +63,11 @@ interface NodeRestart extends RollingRestartTask<NodeProvisioner> {
  * @throws Failure, Cancelled, and connection errors
  */
 export async function restartNodeWithChange(node: NodeSnapshot, restart: NodeRestart): Promise<Text[]> {
-  const { monitor, topology, change, operation, pendingIds } = restart;
+  const { monitor, topology, change, operation, pendingNodeIds: pendingIds } = restart;
   const engine = await monitor.connect();
   const oldId = requireContainer(node).id;
   const master = masterOf(node, topology);
-  const connectToServer = async (): Promise<SnapshotServer> => ({
+  const connectToServer = async (): Promise<RdbSaveServer> => ({
     name: node.name,
     connection: await monitor.connectionTo(node.id),
   });
@@ -85,17 +85,17 @@ export async function restartNodeWithChange(node: NodeSnapshot, restart: NodeRes
     master && needsImageChange(node, change) && !needsImageChange(master, change);
   const needsFullSync =
     startsEmpty || mayHaveSkippedCommands || (master && (await countRejectedCommands(monitor, node)) > 0);
-  const emptySnapshotFiles = dump && needsFullSync ? [serverOwnedTarFile(dump.file, EMPTY_SNAPSHOT)] : [];
+  const emptySnapshotFiles = dump && needsFullSync ? [serverOwnedTarFile(dump.file, EMPTY_RDB)] : [];
   const isAheadOfMaster = master && pendingIds.has(master.id) && !rollbackTarget;
   const existingRollbackState = isAheadOfMaster ? await readRollbackState(engine, topology, node) : undefined;
   const loadsAppendOnlyFile = async (): Promise<boolean> =>
     !change.config &&
     (await readConfigValues((await connectToServer()).connection, ['appendonly'])).get('appendonly') ===
       'yes';
-  let configBefore: NodeConfig | undefined;
+  let configBefore: NodeConfigFiles | undefined;
   const options: NodeReplacementOptions = {
     containerChanges: await containerDifferenceFor(engine, node, change.image ?? image),
-    needsNoSnapshot: master !== undefined && (needsFullSync || (await loadsAppendOnlyFile())),
+    skipsRdbSave: master !== undefined && (needsFullSync || (await loadsAppendOnlyFile())),
     beforeStop: async () => {
       await saveNodeConfig(monitor, node);
       const pause =
@@ -142,9 +142,9 @@ export async function restartNodeWithChange(node: NodeSnapshot, restart: NodeRes
     },
     undoPreparation: async () =>
       configBefore && writeContainerFiles(engine, oldId, DATA_DIR, nodeConfigTarFiles(node, configBefore)),
-    async confirm(newId) {
+    async verifyNewServer(newId) {
       // Until it was compared with its master, it must not replace one that crashes. restart-all.ts releases it.
-      if (master && hasAutomaticFailover(topology)) await holdReplicaFromPromotion(monitor, topology, node);
+      if (master && hasAutomaticFailover(topology)) await blockPromotion(monitor, topology, node);
       await waitUntilLoaded(monitor, node, newId);
     },
   };
@@ -194,7 +194,7 @@ async function containerDifferenceFor(
 
 /** A replica must not stop if it has been elected meanwhile, or is about to be needed. */
 async function assertRolesUnchanged(
-  { monitor }: RollingRestartTask,
+  { monitor }: RollingRestartScope,
   replica: NodeSnapshot,
   master: NodeSnapshot,
 ): Promise<void> {

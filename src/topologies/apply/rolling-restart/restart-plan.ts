@@ -17,11 +17,11 @@ export interface RestartTestResult {
   /** Whether the old image reads what the new one writes; undefined if the image stays, or nothing could be tried. */
   readonly canDowngrade: boolean | undefined;
   /** The consequences that the trials have shown. */
-  readonly notes: readonly Text[];
+  readonly consequences: readonly Text[];
   /** The tests that were made, and their effects on the nodes. Only of interest before the change. */
   readonly trialRemarks?: readonly Text[];
   /** The values that a server reports for the changed directives; undefined if nothing could be tried yet. */
-  readonly settings?: SettingValues;
+  readonly reportedSettings?: SettingValues;
 }
 
 /** Removes duplicates. Each shard and each step has its remarks, and many say the same. */
@@ -75,13 +75,13 @@ export function whyRestartIsUnsafe(
   );
   // A node that does not respond comes first: it is the cause of what the others report.
   for (const node of [...topology.nodes.filter((one) => !observedRole(one)), ...topology.nodes]) {
-    const { name, answer, container } = node;
-    if (answer.kind === 'unreachable') return `${name}: ${answer.cause}`;
+    const { name, pollResult, container } = node;
+    if (pollResult.kind === 'unreachable') return `${name}: ${pollResult.cause}`;
     if (!observedRole(node)) return `${name}: ${container?.status}`;
-    if (answer.kind !== 'data') continue;
-    const { replication, cluster, server } = answer;
-    if (server.loading) return `${name}: loading:1`;
-    if (replication.role === 'replica' && replication.link === 'down' && !mayBeUnlinked.includes(node))
+    if (pollResult.kind !== 'data') continue;
+    const { replication, cluster, server } = pollResult;
+    if (server.isLoading) return `${name}: loading:1`;
+    if (replication.role === 'replica' && replication.linkStatus === 'down' && !mayBeUnlinked.includes(node))
       return `${name}: master_link_status:down`;
     if (cluster?.state === 'fail') return `${name}: cluster_state:fail`;
     const unreachablePeer = cluster?.peers.find((peer) => peer.id !== cluster.myId && !isPeerReachable(peer));

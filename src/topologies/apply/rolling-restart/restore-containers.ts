@@ -1,6 +1,6 @@
 import {
-  containerNameBeforeSetAside,
   isPendingReplacementFor,
+  originalNameOfReplacedContainer,
 } from '../../../core/docker/containers/container-row';
 import { inspectContainer, renameContainer } from '../../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../../core/docker/containers/list-containers';
@@ -15,7 +15,7 @@ import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
 import type { TopologyReader } from '../../../core/monitor/monitor-interfaces';
-import type { Task } from '../../nodes/task';
+import type { TopologyOperationScope } from '../../nodes/operation-scope';
 import { nodeConfigTarFiles, readNodeConfig } from '../../servers/node-config';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */
@@ -30,17 +30,17 @@ export const CONF_AFTER_FILE = '.topology-conf-after';
  */
 export async function resolveInterruptedReplacements(
   engine: Engine,
-  { topology, operation }: Task<TopologyReader>,
+  { topology, operation }: TopologyOperationScope<TopologyReader>,
 ): Promise<void> {
   const containers = (await listTopologyContainers(engine)).map(({ facts }) => facts);
   for (const node of topology.nodes) {
     const { id, name } = requireContainer(node);
     if (
-      containerNameBeforeSetAside(name, id) !== undefined ||
+      originalNameOfReplacedContainer(name, id) !== undefined ||
       containers.some((one) => isPendingReplacementFor(one, id))
     )
       await restoreOldContainer(engine, id, node, operation);
-    else if (containers.some((one) => containerNameBeforeSetAside(one.name, one.id) === name)) {
+    else if (containers.some((one) => originalNameOfReplacedContainer(one.name, one.id) === name)) {
       await operation.assertLockHeld?.();
       await removeSetAsideContainers(engine, name);
     }
@@ -59,7 +59,7 @@ export async function restoreOldContainer(
   { assertLockHeld }: OperationContext,
 ): Promise<void> {
   const currentName = (await inspectContainer(engine, id)).Name.replace(/^\//, '');
-  const originalName = containerNameBeforeSetAside(currentName, id) ?? currentName;
+  const originalName = originalNameOfReplacedContainer(currentName, id) ?? currentName;
   const [confBefore, confAfter] = createdNode
     ? [
         await readContainerFile(engine, id, `/${CONF_BEFORE_FILE}`),

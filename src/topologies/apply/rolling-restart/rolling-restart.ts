@@ -12,10 +12,10 @@ import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import { LABEL } from '../../../core/stored/labels';
 import { suggestedBackupName } from '../../backup/backup-layout';
 import { createBackup, deleteBackup } from '../../backup/create-backup';
-import { releaseHolds } from '../../holds/release-holds';
 import { createNodeHandles } from '../../nodes/node-handle';
+import type { OperationScope, TopologyOperationScope } from '../../nodes/operation-scope';
 import { wrapServerError } from '../../nodes/server-errors';
-import type { Task, Work } from '../../nodes/task';
+import { releasePromotionBlocks } from '../../promotion-blocks/release-promotion-blocks';
 import type { SettingValues } from '../../servers/node-change';
 import { needsImageChange, type RollingRestartChange } from '../../servers/node-change';
 import { findNodesLackingChange } from '../../servers/node-config';
@@ -29,10 +29,10 @@ import { ChangeRolledBackFailure, type RestartAllResult, restartNodesOneByOne } 
 import { finishInterruptedFailover } from './restart-failover';
 import { distinctTexts, type RestartTestResult, stoppedNodes } from './restart-plan';
 import { resolveInterruptedReplacements } from './restore-containers';
-import { type RollingRestartTask, STABILIZATION_TIMEOUT_MS } from './rolling-restart-task';
+import { type RollingRestartScope, STABILIZATION_TIMEOUT_MS } from './rolling-restart-scope';
 import { planSettingsTransfers, transferSettings } from './transfer-settings';
 
-export interface RestartOutcome extends RestartAllResult {
+export interface RollingRestartResult extends RestartAllResult {
   /** The data from before a change of the image. */
   readonly backup: Backup | undefined;
 }
@@ -44,27 +44,27 @@ export interface RestartOutcome extends RestartAllResult {
  * @throws Failure, Cancelled
  */
 export async function rollingRestart(
-  work: Work<NodeProvisioner>,
+  scope: OperationScope<NodeProvisioner>,
   topologyId: string,
   change: RollingRestartChange,
   restartCheck?: RestartTestResult,
-): Promise<RestartOutcome> {
-  const { monitor, operation } = work;
+): Promise<RollingRestartResult> {
+  const { monitor, operation } = scope;
   await monitor.connect();
-  const initialTopology = await monitor.query(topologyId, { relist: true });
+  const initialTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
   assertCreatedHereAndComplete(initialTopology);
   const unfinishedMessage = text('The rolling restart of {0} was not finished', initialTopology.name);
   try {
-    await recoverInterruptedRestart({ ...work, topology: initialTopology });
-    const { settings, notes } = restartCheck?.settings
+    await recoverInterruptedRestart({ ...scope, topology: initialTopology });
+    const { reportedSettings: settings, consequences: notes } = restartCheck?.reportedSettings
       ? restartCheck
-      : await testRollingRestart(work, topologyId, change);
+      : await testRollingRestart(scope, topologyId, change);
     if (!settings)
       throw new Failure(unfinishedMessage, {
         why: 'a node has stopped, or may not be promoted',
         remedies: ['retry', 'openDashboard'],
       });
-    const topology = await monitor.query(topologyId, { relist: true });
+    const topology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
     const pendingIds = await findNodesLackingChange(monitor, topology, change, settings);
     const rollout = { monitor, topology, change, operation };
     const backup = await backUpBeforeImageChange(rollout);
@@ -99,15 +99,19 @@ function withPartialProgressAdvice(error: unknown): unknown {
 }
 
 /** Cleans up after an interrupted run. */
-async function recoverInterruptedRestart(task: Task<NodeProvisioner>): Promise<void> {
-  const { monitor, topology, operation } = task;
+async function recoverInterruptedRestart(
+  topologyScope: TopologyOperationScope<NodeProvisioner>,
+): Promise<void> {
+  const { monitor, topology, operation } = topologyScope;
   const engine = await monitor.connect();
   await removeUnstartedHelpers(engine, trialContainerPurpose(topology.id));
-  await resolveInterruptedReplacements(engine, task);
-  const stoppedIds = stoppedNodes(await monitor.query(topology.id, { relist: true })).map(({ id }) => id);
+  await resolveInterruptedReplacements(engine, topologyScope);
+  const stoppedIds = stoppedNodes(
+    await monitor.queryNodesOrThrow(topology.id, { relistTopologies: true }),
+  ).map(({ id }) => id);
   if (stoppedIds.length > 0) await startNodes({ monitor, operation }, stoppedIds);
-  await finishInterruptedFailover(task, topology.id);
-  await releaseHolds(task, topology.id);
+  await finishInterruptedFailover(topologyScope, topology.id);
+  await releasePromotionBlocks(topologyScope, topology.id);
 }
 
 /** Once a master has the new image, the earlier backup is kept: the old image might be unable to read a new one. */
@@ -116,11 +120,11 @@ async function backUpBeforeImageChange({
   topology,
   change,
   operation,
-}: RollingRestartTask): Promise<Backup | undefined> {
+}: RollingRestartScope): Promise<Backup | undefined> {
   if (!topology.nodes.some((node) => needsImageChange(node, change))) return undefined;
   const engine = await monitor.connect();
   const name = `${topology.name.slice(0, 40)} before ${change.image?.slice(-45)}`;
-  const { saved: existingBackups } = await listBackups(engine, operation.signal);
+  const { completed: existingBackups } = await listBackups(engine, operation.signal);
   const [earlierBackup] = existingBackups
     .filter((backup) => backup.topology.id === topology.id && backup.name.startsWith(name))
     .sort((a, b) => b.at - a.at);
@@ -135,10 +139,10 @@ async function backUpBeforeImageChange({
   return createBackup({ monitor, operation }, topology.id, unusedName);
 }
 
-async function verifyRestarted(rollout: RollingRestartTask, settings: SettingValues): Promise<void> {
+async function verifyRestarted(rollout: RollingRestartScope, settings: SettingValues): Promise<void> {
   const { monitor, change, operation } = rollout;
-  const topology = await monitor.query(rollout.topology.id, { relist: true });
-  operation.step(text('Checking {0}', topology.name));
+  const topology = await monitor.queryNodesOrThrow(rollout.topology.id, { relistTopologies: true });
+  operation.reportStep(text('Checking {0}', topology.name));
   const lackingIds = await findNodesLackingChange(monitor, topology, change, settings);
   const names = topology.nodes.filter(({ id }) => lackingIds.has(id)).map(({ name }) => name);
   if (names.length > 0)

@@ -12,18 +12,18 @@ import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer, topologyStructure } from '../../../core/model/topology';
 import { timeLimits } from '../../../core/time-limits';
-import type { FailoverParticipant } from '../../failover/readiness';
+import type { FailoverNodeSettings } from '../../failover/readiness';
 import { CONFIG_REWRITE_COMMAND } from '../../nodes/commands';
 import { applyServerSettings, readServerSettings } from '../../nodes/server-settings';
 import { manuallyChangedSettings, readSettingsOfFreshServer } from '../../servers/manual-changes';
-import type { RollingRestartTask } from './rolling-restart-task';
+import type { RollingRestartScope } from './rolling-restart-scope';
 
 /** The settings and users that a master was given by hand, and that its replica lacks. Contains passwords. */
 export interface SettingsTransfer {
   readonly master: NodeSnapshot;
   readonly replica: NodeSnapshot;
   readonly config: ReadonlyMap<string, string>;
-  readonly users: ReadonlyMap<string, readonly string[]>;
+  readonly aclRulesByUser: ReadonlyMap<string, readonly string[]>;
   /** The names of the settings in which the two will still differ. */
   readonly stillDifferingNames: readonly string[];
 }
@@ -35,7 +35,7 @@ export interface SettingsTransfer {
  * @throws Failure, Cancelled, and connection errors
  */
 export async function planSettingsTransfers(
-  rollout: RollingRestartTask,
+  rollout: RollingRestartScope,
   pendingIds: ReadonlySet<string>,
 ): Promise<SettingsTransfer[]> {
   const { monitor, topology, change, operation } = rollout;
@@ -82,7 +82,7 @@ export async function planSettingsTransfers(
       const stillDiffering = differingNames.filter(
         (name) => !config.has(name) && (hasSameImage || manualNames.includes(name)),
       );
-      transfers.push({ master, replica, config, users, stillDifferingNames: stillDiffering });
+      transfers.push({ master, replica, config, aclRulesByUser: users, stillDifferingNames: stillDiffering });
     }
   }
   return transfers;
@@ -92,7 +92,7 @@ export function settingsTransferRemarks({
   master,
   replica,
   config,
-  users,
+  aclRulesByUser: users,
   stillDifferingNames,
 }: SettingsTransfer): Text[] {
   const names = [...[...config.keys()].sort(), ...[...users.keys()].map(aclEntryName)].join(', ');
@@ -111,8 +111,8 @@ export function settingsTransferRemarks({
  */
 export function withTransferredSettings(
   transfers: readonly SettingsTransfer[],
-  replica: FailoverParticipant,
-): FailoverParticipant {
+  replica: FailoverNodeSettings,
+): FailoverNodeSettings {
   const transfer = transfers.find((one) => one.replica.name === replica.name);
   if (!transfer) return replica;
   const memoryInfoFields = ['maxmemory', 'maxmemory-policy'].flatMap((name): [string, string][] => {
@@ -122,7 +122,7 @@ export function withTransferredSettings(
   return {
     ...replica,
     config: replica.config && new Map([...replica.config, ...transfer.config]),
-    users: replica.users && new Map([...replica.users, ...transfer.users]),
+    users: replica.users && new Map([...replica.users, ...transfer.aclRulesByUser]),
     info: new Map([...replica.info, ...memoryInfoFields, ['unexpected_error_replies', '0']]),
   };
 }
@@ -133,15 +133,15 @@ export function withTransferredSettings(
  * @throws Failure, and connection errors
  */
 export async function transferSettings(
-  { monitor, operation }: RollingRestartTask,
+  { monitor, operation }: RollingRestartScope,
   transfer: SettingsTransfer,
 ): Promise<Text[]> {
-  const { replica, config, users } = transfer;
+  const { replica, config, aclRulesByUser: users } = transfer;
   if (config.size + users.size === 0) return settingsTransferRemarks(transfer);
   const connection = await monitor.connectionTo(replica.id);
   const replicaSettings = await readServerSettings(connection);
   await operation.assertLockHeld?.();
-  const { refused } = await applyServerSettings(connection, {
+  const { rejectedSettings: refused } = await applyServerSettings(connection, {
     config,
     users: replicaSettings.users && new Map([...replicaSettings.users, ...users]),
   });

@@ -8,7 +8,7 @@ import { readDigestsWithoutScript } from '../../compare-data/client-side-digests
 import {
   compareKeyDigests,
   type KeyComparisonVerdict,
-  probeComparedServer,
+  probeComparisonSupport,
   readServerTime,
 } from '../../compare-data/compare-keys';
 import {
@@ -21,8 +21,8 @@ import {
 } from '../../compare-data/key-digests';
 import { type KeyPage, keyToBuffer } from '../../compare-data/key-pages';
 import { type ConnectedServer, runInDatabase, sum, tryInDatabase } from '../../nodes/keyspace';
-import type { Work } from '../../nodes/task';
-import { settleAll } from '../../nodes/wait';
+import type { OperationScope } from '../../nodes/operation-scope';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import { findDataMasters, oldestOrNewestMasterImage } from '../data-masters';
 import { createBackupKeyComparer, INEXACT_EXPIRY_TOLERANCE_MS } from '../restore/compare-keys';
 import { type LoadedBackupServer, withLoadedBackupServers } from '../restore/loaded-server';
@@ -44,15 +44,15 @@ const EMPTY_DIGEST_BUFFER = Buffer.alloc(0);
  * @throws Failure, Cancelled; what `action` throws
  */
 export async function withBackupComparison<T>(
-  work: Work,
+  scope: OperationScope,
   backup: Backup,
   topologyId: string,
   action: (comparison: BackupComparison) => Promise<T>,
 ): Promise<T> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const currentMasters = await findDataMasters(monitor, topologyId);
-  using masters = new MasterConnections(work, currentMasters);
-  operation.step(text('Loading {0}', backup.name));
+  using masters = new MasterConnections(scope, currentMasters);
+  operation.reportStep(text('Loading {0}', backup.name));
   const engine = await monitor.connect();
   const modules = await readLoadedModules(masters.target.masters[0]);
   const image = await oldestOrNewestMasterImage(engine, currentMasters.masters, 'oldest');
@@ -88,19 +88,19 @@ export async function queryOwningMasters<T>(
   // Unless slots have moved, a page of one shard's backup belongs to one master.
   if (target.masters.length === 1 || keys.every((key) => target.masterOfKey(key) === master))
     return [...(await query({ ...page, master }))];
-  const answers = new Array<T>(page.keys.length);
-  await settleAll(
+  const repliesInKeyOrder = new Array<T>(page.keys.length);
+  await awaitAllThenThrow(
     Array.from(
       Map.groupBy(keys.keys(), (i) => target.masterOfKey(keys[i] ?? '')),
       async ([owner, indexes]) => {
-        const ownerAnswers = await query({ db, keys: indexes.map((i) => keys[i] ?? ''), master: owner });
+        const ownerReplies = await query({ db, keys: indexes.map((i) => keys[i] ?? ''), master: owner });
         indexes.forEach((index, i) => {
-          answers[index] = ownerAnswers[i] as T;
+          repliesInKeyOrder[index] = ownerReplies[i] as T;
         });
       },
     ),
   );
-  return answers;
+  return repliesInKeyOrder;
 }
 
 export class BackupComparison {
@@ -116,12 +116,15 @@ export class BackupComparison {
   ) {}
 
   /** See {@link MasterConnections.retryIfMastersChange}. */
-  retry<T>(action: (target: RestoreTarget) => Promise<T>): Promise<T> {
-    return this.masters.retry(action, () => !this.backupServers.some((source) => source.hasEnded()));
+  retryIfMastersChange<T>(action: (target: RestoreTarget) => Promise<T>): Promise<T> {
+    return this.masters.retryIfMastersChange(
+      action,
+      () => !this.backupServers.some((source) => source.hasExited()),
+    );
   }
 
   comparedServerOf(server: ConnectedServer): Promise<ComparedServer> {
-    const side = this.#comparedServers.get(server) ?? probeComparedServer(server, false);
+    const side = this.#comparedServers.get(server) ?? probeComparisonSupport(server, false);
     this.#comparedServers.set(server, side);
     return side;
   }
@@ -131,7 +134,7 @@ export class BackupComparison {
     if (!this.#hasDatabaseByIndex.has(db)) {
       const select = async (master: RestoreTargetMaster) =>
         (await tryInDatabase(master, 0, [['SELECT', String(db)]]))[0];
-      const replies = await settleAll(this.masters.target.masters.map(select));
+      const replies = await awaitAllThenThrow(this.masters.target.masters.map(select));
       this.#hasDatabaseByIndex.set(db, !replies.some((reply) => reply instanceof ServerError));
     }
     return this.#hasDatabaseByIndex.get(db) === true;
@@ -159,7 +162,7 @@ export class BackupComparison {
    * Digests of these keys on a master now, exact enough to notice a later change.
    * @throws as compare
    */
-  async readFingerprints(master: ConnectedServer, page: KeyPage): Promise<DigestLine[]> {
+  async readKeyDigests(master: ConnectedServer, page: KeyPage): Promise<DigestLine[]> {
     const side = await this.comparedServerOf(master);
     const request = { db: page.db, expiryCutoff: 0, signal: this.signal };
     const lines = side.command
@@ -218,11 +221,12 @@ export class BackupComparison {
       expiryCutoff: (await this.#latestServerTime([source, master])) + EXPIRY_TOLERANCE_MS,
       signal: this.signal,
     };
-    const usesMget = source.bytes <= SMALL_KEY_BYTES * sum(source.keys.values());
-    const [backupDigests = EMPTY_DIGEST_BUFFER, masterDigests = EMPTY_DIGEST_BUFFER] = await settleAll([
-      readDigestBuffer(backupSide, backupSide.command, masterPage, { ...request, usesMget }),
-      readDigestBuffer(liveSide, liveSide.command, masterPage, request),
-    ]);
+    const usesMget = source.memoryBytes <= SMALL_KEY_BYTES * sum(source.keyCountByDatabase.values());
+    const [backupDigests = EMPTY_DIGEST_BUFFER, masterDigests = EMPTY_DIGEST_BUFFER] =
+      await awaitAllThenThrow([
+        readDigestBuffer(backupSide, backupSide.command, masterPage, { ...request, usesMget }),
+        readDigestBuffer(liveSide, liveSide.command, masterPage, request),
+      ]);
     if (backupDigests.equals(masterDigests) && !masterDigests.includes('none ')) {
       onPresent?.(keys.length);
       return keys.map(() => 'same');

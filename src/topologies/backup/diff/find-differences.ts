@@ -11,9 +11,9 @@ import type { DigestLine } from '../../compare-data/key-digests';
 import { checkKeysExist, type KeyPage, scanKeyPages } from '../../compare-data/key-pages';
 import { readValuePreviews, type ValuePreview } from '../../compare-data/value-previews';
 import { forEachWithReadAhead, keyCountsByDatabase, queryInfo, sum } from '../../nodes/keyspace';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { wrapServerError } from '../../nodes/server-errors';
-import type { Work } from '../../nodes/task';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import type { LoadedBackupServer } from '../restore/loaded-server';
 import { createProgressCounter } from '../restore/progress';
 import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
@@ -29,13 +29,13 @@ export interface KeyDifference {
   readonly kind: KeyDifferenceKind;
   readonly db: number;
   readonly key: ByteString;
-  readonly inBackup: ValuePreview | undefined;
-  readonly inTopology: ValuePreview | undefined;
+  readonly backupValue: ValuePreview | undefined;
+  readonly topologyValue: ValuePreview | undefined;
   /**
    * The digest of the topology's value. A restore of this key replaces no other value than that. Undefined if it had
    * none.
    */
-  readonly fingerprint: DigestLine | undefined;
+  readonly topologyDigest: DigestLine | undefined;
 }
 
 export interface BackupDiff {
@@ -58,13 +58,15 @@ const KIND_BY_VERDICT: Readonly<Partial<Record<KeyComparisonVerdict, KeyDifferen
  * @throws Failure, Cancelled
  */
 export function findKeyDifferences(
-  work: Work,
+  scope: OperationScope,
   backup: Backup,
   topologyId: string,
   limit: number,
 ): Promise<BackupDiff> {
-  return withBackupComparison(work, backup, topologyId, (comparison) =>
-    comparison.retry((target) => new DifferenceSearch(work, comparison, target, backup, limit).run()),
+  return withBackupComparison(scope, backup, topologyId, (comparison) =>
+    comparison.retryIfMastersChange((target) =>
+      new KeyDifferenceSearch(scope, comparison, target, backup, limit).run(),
+    ),
   ).catch((error: unknown) => {
     throw wrapServerError(text('"{0}" could not be compared', backup.name), error);
   });
@@ -79,7 +81,7 @@ interface ListedKey extends Pick<KeyDifference, 'kind' | 'db' | 'key'> {
   readonly source: LoadedBackupServer | undefined;
 }
 
-class DifferenceSearch {
+class KeyDifferenceSearch {
   readonly #counts = { same: 0, onlyInBackup: 0, different: 0, unchecked: 0, onlyInTopology: 0 };
   readonly #listedKeys: ListedKey[] = [];
   /** How many keys of the backup the masters were seen to have. */
@@ -88,7 +90,7 @@ class DifferenceSearch {
   readonly #slotsBySource: readonly Uint8Array[];
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     private readonly comparison: BackupComparison,
     private readonly target: RestoreTarget,
     private readonly backup: Backup,
@@ -99,13 +101,13 @@ class DifferenceSearch {
 
   async run(): Promise<BackupDiff> {
     const { backupServers, masters } = this.comparison;
-    const { operation } = this.work;
-    const total = formatCount(sum(backupServers.map(({ keys }) => sum(keys.values()))));
+    const { operation } = this.scope;
+    const total = formatCount(sum(backupServers.map(({ keyCountByDatabase: keys }) => sum(keys.values()))));
     const onCompared = createProgressCounter(operation, (count) =>
       text('Checking keys: {0} of {1}', formatCount(count), total),
     );
     const stateBefore = await this.#readKeyCountAndWriteCounters();
-    await settleAll(backupServers.map((source, i) => this.#compareBackupKeys(source, i, onCompared)));
+    await awaitAllThenThrow(backupServers.map((source, i) => this.#compareBackupKeys(source, i, onCompared)));
     const onScanned = createProgressCounter(operation, (count) =>
       text('Looking for keys that the backup lacks: {0} checked', formatCount(count)),
     );
@@ -115,7 +117,7 @@ class DifferenceSearch {
       this.#presentKeyCount === stateBefore.keys &&
       (await this.#readKeyCountAndWriteCounters()).writes === stateBefore.writes;
     if (!hasNoExtraKeys)
-      await settleAll(
+      await awaitAllThenThrow(
         this.target.masters.map((master) =>
           this.#findKeysOnlyInTopology(master, coveredSlotFlags, onScanned),
         ),
@@ -127,7 +129,7 @@ class DifferenceSearch {
 
   /** The masters' number of keys, and a text that changes with every write. */
   async #readKeyCountAndWriteCounters(): Promise<{ readonly keys: number; readonly writes: string }> {
-    const infos = await settleAll(this.target.masters.map((master) => queryInfo(master)));
+    const infos = await awaitAllThenThrow(this.target.masters.map((master) => queryInfo(master)));
     const writes = infos.flatMap((info) => WRITE_COUNTERS.map((field) => info.get(field))).join();
     return { keys: sum(infos.map(keyCountIn)), writes };
   }
@@ -151,7 +153,7 @@ class DifferenceSearch {
     const slots = this.#slotsBySource[index] ?? [];
     const pages = scanKeyPages(
       await comparison.comparedServerOf(source),
-      source.keys.keys(),
+      source.keyCountByDatabase.keys(),
       comparison.signal,
     );
     await forEachWithReadAhead(
@@ -215,7 +217,7 @@ class DifferenceSearch {
   async #withoutBackupKeys({ db, keys }: KeyPage): Promise<readonly ByteString[]> {
     let notInBackup = keys;
     for (const [i, source] of this.comparison.backupServers.entries()) {
-      if (!source.keys.has(db)) continue;
+      if (!source.keyCountByDatabase.has(db)) continue;
       const slots = this.#slotsBySource[i] ?? [];
       const { yes = [], no = [] } = Object.groupBy(notInBackup, (key) =>
         slots[slotOfByteString(key)] ? 'yes' : 'no',
@@ -258,7 +260,7 @@ class DifferenceSearch {
     const fingerprints =
       kind === 'different' || kind === 'unchecked'
         ? await queryOwningMasters(target, page, (masterPage) =>
-            comparison.readFingerprints(masterPage.master, masterPage),
+            comparison.readKeyDigests(masterPage.master, masterPage),
           )
         : [];
     const backupPreviews = source
@@ -278,9 +280,9 @@ class DifferenceSearch {
       kind,
       db,
       key,
-      inBackup: backupPreviews[i],
-      inTopology: livePreviews[i],
-      fingerprint: fingerprints[i],
+      backupValue: backupPreviews[i],
+      topologyValue: livePreviews[i],
+      topologyDigest: fingerprints[i],
     }));
   }
 }

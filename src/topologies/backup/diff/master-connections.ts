@@ -6,8 +6,8 @@ import { runIdOf } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
 import { scaleTimeout } from '../../../core/time-limits';
 import { cancelableDelay } from '../../../core/wait';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { isExpectedError, isServerRequestError } from '../../nodes/server-errors';
-import type { Work } from '../../nodes/task';
 import { findDataMasters, type TopologyWithMasters } from '../data-masters';
 import { openRestoreTarget, type RestoreTarget } from '../restore/restore-target';
 
@@ -48,13 +48,13 @@ export class MasterConnections {
 
   /** @throws Failure if a slot has no owner */
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     masters: TopologyWithMasters,
   ) {
-    this.#target = openRestoreTarget(work.monitor, masters, TOPOLOGY_LAB_CLIENT_NAME);
+    this.#target = openRestoreTarget(scope.monitor, masters, TOPOLOGY_LAB_CLIENT_NAME);
     this.#slotLayoutKey = slotLayoutKeyOf(masters);
     // Otherwise, a frozen server would delay a cancellation by minutes.
-    work.operation.signal.addEventListener('abort', this.#close);
+    scope.operation.signal.addEventListener('abort', this.#close);
   }
 
   get target(): RestoreTarget {
@@ -73,8 +73,11 @@ export class MasterConnections {
    * @param canRetry false once repeating cannot help, whatever the masters do
    * @throws what `action` throws; Failure if the topology does not settle; Cancelled
    */
-  async retry<T>(action: (target: RestoreTarget) => Promise<T>, canRetry: () => boolean): Promise<T> {
-    const { signal, step } = this.work.operation;
+  async retryIfMastersChange<T>(
+    action: (target: RestoreTarget) => Promise<T>,
+    canRetry: () => boolean,
+  ): Promise<T> {
+    const { signal, reportStep: step } = this.scope.operation;
     for (let remainingMs = scaleTimeout(FAILOVER_WAIT_TIMEOUT_MS); ;) {
       try {
         return await action(this.#target);
@@ -90,7 +93,7 @@ export class MasterConnections {
   }
 
   async #reconnect(deadline: number): Promise<void> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     for (;;) {
       await cancelableDelay(RETRY_INTERVAL_MS, operation.signal);
       try {
@@ -108,14 +111,14 @@ export class MasterConnections {
 
   /** @returns the failure if a shard has no master now, or has two */
   #findMasters(): Promise<TopologyWithMasters | Failure> {
-    return findDataMasters(this.work.monitor, this.#target.topology.id).catch((error: unknown) => {
+    return findDataMasters(this.scope.monitor, this.#target.topology.id).catch((error: unknown) => {
       if (error instanceof Failure) return error;
       throw error;
     });
   }
 
   [Symbol.dispose](): void {
-    this.work.operation.signal.removeEventListener('abort', this.#close);
+    this.scope.operation.signal.removeEventListener('abort', this.#close);
     this.#close();
   }
 }

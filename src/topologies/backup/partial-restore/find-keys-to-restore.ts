@@ -19,8 +19,8 @@ import {
 } from '../../compare-data/key-pages';
 import { type ConnectedServer, runInDatabase, sum } from '../../nodes/keyspace';
 import { describeContainerMemoryShortage, describeMemoryShortage } from '../../nodes/memory-limits';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { readServerMemory } from '../../nodes/read-memory';
-import type { Work } from '../../nodes/task';
 import { type BackupComparison, queryOwningMasters } from '../diff/comparison';
 import type { KeyDifference } from '../diff/find-differences';
 import type { LoadedBackupServer } from '../restore/loaded-server';
@@ -30,11 +30,11 @@ import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-targ
 /** Which keys of a backup to restore. With both `missing` and `pattern`, only the missing keys that match are added. */
 export interface KeySelection {
   /** Adds the keys that the topology lacks, and replaces none. */
-  readonly missing?: boolean | undefined;
+  readonly onlyMissing?: boolean | undefined;
   /** A glob, as in SCAN. Without `missing`, the keys that match are added or replaced. */
   readonly pattern?: string | undefined;
   /** Further keys, from a list of differences. Each is restored only if the topology still has what that list showed. */
-  readonly listed?: readonly Pick<KeyDifference, 'db' | 'key' | 'fingerprint'>[];
+  readonly listedKeys?: readonly Pick<KeyDifference, 'db' | 'key' | 'topologyDigest'>[];
 }
 
 export const ABSENT_KEY_DIGEST: DigestLine = formatDigestLine(NO_KEY_DIGEST);
@@ -70,18 +70,18 @@ export class KeyPageToRestore {
 export interface KeysToRestore {
   readonly pages: readonly KeyPageToRestore[];
   /** How many keys of the backup were selected, including those that need no restore. */
-  readonly selected: number;
+  readonly selectedCount: number;
   /** How many of the listed keys have expired in the backup since the list was made. */
-  readonly expired: number;
+  readonly expiredCount: number;
 }
 
 const KEYS_PER_PAGE = 1000;
 
 /** @throws Failure if the topology lacks the database of a key; Cancelled */
 export async function findKeysToRestore(
-  { operation }: Work<TopologyReader>,
+  { operation }: OperationScope<TopologyReader>,
   comparison: BackupComparison,
-  { missing, pattern, listed = [] }: KeySelection,
+  { onlyMissing: missing, pattern, listedKeys: listed = [] }: KeySelection,
 ): Promise<KeysToRestore> {
   const pages: KeyPageToRestore[] = [];
   let selectedCount = listed.length;
@@ -91,9 +91,9 @@ export async function findKeysToRestore(
   );
   for (const source of comparison.backupServers) {
     const side = await comparison.comparedServerOf(source);
-    const databases = missing || pattern !== undefined ? source.keys.keys() : [];
+    const databases = missing || pattern !== undefined ? source.keyCountByDatabase.keys() : [];
     for await (const page of scanKeyPages(side, databases, operation.signal, pattern)) {
-      const entries = await comparison.retry(async (target) => {
+      const entries = await comparison.retryIfMastersChange(async (target) => {
         await assertDatabaseExists(comparison, page.db);
         return missing
           ? findAbsentKeys(comparison, target, page)
@@ -115,12 +115,12 @@ export async function findKeysToRestore(
         );
         const entries = listedPage
           .filter((_, i) => existsInSource[i])
-          .map(({ key, fingerprint = ABSENT_KEY_DIGEST }) => [key, fingerprint] as const);
+          .map(({ key, topologyDigest: fingerprint = ABSENT_KEY_DIGEST }) => [key, fingerprint] as const);
         pages.push(new KeyPageToRestore(source, db, entries));
         expiredCount -= entries.length;
       }
   }
-  return { pages: pages.filter(({ count }) => count > 0), selected: selectedCount, expired: expiredCount };
+  return { pages: pages.filter(({ count }) => count > 0), selectedCount, expiredCount };
 }
 
 async function assertDatabaseExists(comparison: BackupComparison, db: number): Promise<void> {
@@ -153,7 +153,7 @@ async function findDifferingKeys(
 ): Promise<[ByteString, DigestLine][]> {
   // The fingerprints come first. Otherwise, a client's write after the comparison would pass for the value to replace.
   const fingerprints = await queryOwningMasters(target, page, (masterPage) =>
-    comparison.readFingerprints(masterPage.master, masterPage),
+    comparison.readKeyDigests(masterPage.master, masterPage),
   );
   const verdicts = await comparison.compare(target, source, page);
   return page.keys.flatMap((key, i): [ByteString, DigestLine][] =>
@@ -163,7 +163,7 @@ async function findDifferingKeys(
 
 /** A sentence for each shard that would have to evict or refuse keys to take the chosen ones. @throws Failure, Cancelled */
 export async function findKeyRestoreMemoryProblems(
-  { monitor }: Work<EngineAccess>,
+  { monitor }: OperationScope<EngineAccess>,
   target: RestoreTarget,
   pages: readonly KeyPageToRestore[],
 ): Promise<Text[]> {
@@ -177,7 +177,7 @@ export async function findKeyRestoreMemoryProblems(
         limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
       })),
     );
-    if (memory.limit === 0 && containers.every(({ limit }) => limit === 0)) continue;
+    if (memory.maxmemoryBytes === 0 && containers.every(({ limit }) => limit === 0)) continue;
     const bytes = await estimateGrowthBytes(master, target, pages);
     const problem =
       describeMemoryShortage(master.name, memory, bytes) ??

@@ -7,10 +7,10 @@ import type { DumpedKeyBatch } from '../../compare-data/key-batch';
 import { checkKeysExist, encodeMsgpackStrings } from '../../compare-data/key-pages';
 import { type ConnectedServer, queryInfo, sum, tryInDatabase } from '../../nodes/keyspace';
 import { describeEvictions, type ServerMemory } from '../../nodes/memory-limits';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { readServerMemory } from '../../nodes/read-memory';
 import { isServerRequestError } from '../../nodes/server-errors';
-import type { Work } from '../../nodes/task';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import type { BackupComparison } from '../diff/comparison';
 import {
   copyKeepingEvictionProtection,
@@ -28,14 +28,14 @@ import { writeKeysUnlessChanged } from './write-unless-changed';
 
 /** The numbers of keys, as they were read back from the masters. */
 export interface KeyWriteResult {
-  readonly added: number;
-  readonly replaced: number;
+  readonly addedCount: number;
+  readonly replacedCount: number;
   /** Left as they were, because a client had written them since they were chosen. */
-  readonly skipped: number;
+  readonly skippedCount: number;
   /** Written, but changed, deleted or evicted since. */
-  readonly changedSince: number;
+  readonly changedAfterWriteCount: number;
   /** Keys whose time to live had run out. */
-  readonly expired: number;
+  readonly expiredCount: number;
   /** Remarks on evictions, replicas and values that could not be checked, in whole sentences. */
   readonly remarks: readonly Text[];
 }
@@ -68,7 +68,7 @@ export class RestoredKeyWriter {
   #lostProtectionRemark: Text | undefined;
 
   constructor(
-    private readonly work: Work,
+    private readonly scope: OperationScope,
     private readonly comparison: BackupComparison,
     pages: readonly KeyPageToRestore[],
   ) {
@@ -86,8 +86,8 @@ export class RestoredKeyWriter {
 
   /** @throws Failure, Cancelled, and connection errors */
   run(): Promise<KeyWriteResult> {
-    const { operation } = this.work;
-    return this.comparison.retry(async (target) => {
+    const { operation } = this.scope;
+    return this.comparison.retryIfMastersChange(async (target) => {
       await this.#forgetLostWrites(target);
       for (const { node, connection } of target.masters)
         if (!this.#memoryBefore.has(node.id))
@@ -102,7 +102,7 @@ export class RestoredKeyWriter {
       const remarks =
         this.totalKeyCount === 0
           ? []
-          : await settleAll(target.masters.map((one) => this.#waitForReplicas(one)));
+          : await awaitAllThenThrow(target.masters.map((one) => this.#waitForReplicas(one)));
       const result = await this.#verifyWrites(target);
       await this.comparison.masters.assertUnchanged();
       const protectionRemarks = this.#lostProtectionRemark ? [this.#lostProtectionRemark] : [];
@@ -116,7 +116,7 @@ export class RestoredKeyWriter {
    */
   async #forgetLostWrites({ masters }: RestoreTarget): Promise<void> {
     const offsetByReplicationId = new Map<string | undefined, number>();
-    for (const info of await settleAll(masters.map((master) => queryInfo(master, 'replication')))) {
+    for (const info of await awaitAllThenThrow(masters.map((master) => queryInfo(master, 'replication')))) {
       offsetByReplicationId.set(info.get('master_replid2'), Number(info.get('second_repl_offset')) - 1);
       offsetByReplicationId.set(info.get('master_replid'), Number(info.get('master_repl_offset')));
     }
@@ -129,7 +129,7 @@ export class RestoredKeyWriter {
   }
 
   async #writePage(target: RestoreTarget, { page, positions, isWritten }: PageWriteState): Promise<void> {
-    const { operation } = this.work;
+    const { operation } = this.scope;
     const { source } = page;
     const { db, keys, fingerprints } = page.unpack();
     const pendingKeys = keys.filter((_, i) => positions[i] === undefined);
@@ -138,11 +138,11 @@ export class RestoredKeyWriter {
     const write = async (master: RestoreTargetMaster, batch: DumpedKeyBatch): Promise<void> => {
       const names = batch.keys();
       const indexes = names.map((key) => indexOf.get(key.toString('latin1')) ?? 0);
-      await writeKeysUnlessChanged(this.work, this.comparison, {
+      await writeKeysUnlessChanged(this.scope, this.comparison, {
         source,
         master,
         batch,
-        fingerprints: indexes.map((i) => fingerprints[i] ?? ABSENT_KEY_DIGEST),
+        expectedDigests: indexes.map((i) => fingerprints[i] ?? ABSENT_KEY_DIGEST),
         onWritten(index) {
           isWritten[indexes[index] ?? 0] = 1;
         },
@@ -159,7 +159,7 @@ export class RestoredKeyWriter {
       operation.signal,
     )) {
       await operation.assertLockHeld?.();
-      await settleAll(
+      await awaitAllThenThrow(
         batch.groupBy(target.masterOfKey).map(([master, ownedKeys]) => write(master, ownedKeys)),
       );
     }
@@ -191,7 +191,7 @@ export class RestoredKeyWriter {
    * keys went over other connections.
    */
   async #waitForReplicas(master: RestoreTargetMaster): Promise<Text[]> {
-    const { monitor, operation } = this.work;
+    const { monitor, operation } = this.scope;
     const { replicationId, offset } = await readStreamPosition(master);
     const hasReceived = async ({ id }: NodeSnapshot): Promise<boolean> => {
       try {
@@ -206,9 +206,9 @@ export class RestoredKeyWriter {
     };
     const replicaCount = master.replicas.length;
     const confirmedCount = await poll(
-      async () => sum((await settleAll(master.replicas.map(hasReceived))).map(Number)),
+      async () => sum((await awaitAllThenThrow(master.replicas.map(hasReceived))).map(Number)),
       (count) => count === replicaCount,
-      { timeoutMs: REPLICA_ACK_TIMEOUT_MS, everyMs: 20, signal: operation.signal },
+      { timeoutMs: REPLICA_ACK_TIMEOUT_MS, intervalMs: 20, signal: operation.signal },
     );
     const memoryBefore = this.#memoryBefore.get(master.node.id);
     const evictions =
@@ -223,9 +223,15 @@ export class RestoredKeyWriter {
 
   async #verifyWrites(target: RestoreTarget): Promise<KeyWriteResult> {
     const { comparison } = this;
-    const counts = { added: 0, replaced: 0, skipped: 0, changedSince: 0, expired: 0 };
+    const counts = {
+      addedCount: 0,
+      replacedCount: 0,
+      skippedCount: 0,
+      changedAfterWriteCount: 0,
+      expiredCount: 0,
+    };
     let uncheckedCount = 0;
-    const onChecked = createProgressCounter(this.work.operation, (count) =>
+    const onChecked = createProgressCounter(this.scope.operation, (count) =>
       text('Checking keys: {0} of {1}', formatCount(count), formatCount(this.totalKeyCount)),
     );
     for (const { page, isWritten } of this.#pageStates) {
@@ -239,10 +245,10 @@ export class RestoredKeyWriter {
       for (const [i, verdict] of verdicts.entries()) {
         const isWrittenButUnchecked = verdict === 'unchecked' && isWritten[i] === 1;
         if (isWrittenButUnchecked) uncheckedCount++;
-        if (!existsInBackup[i]) counts.expired++;
+        if (!existsInBackup[i]) counts.expiredCount++;
         else if (verdict === 'same' || isWrittenButUnchecked)
-          counts[fingerprints[i] === ABSENT_KEY_DIGEST ? 'added' : 'replaced']++;
-        else counts[isWritten[i] ? 'changedSince' : 'skipped']++;
+          counts[fingerprints[i] === ABSENT_KEY_DIGEST ? 'addedCount' : 'replacedCount']++;
+        else counts[isWritten[i] ? 'changedAfterWriteCount' : 'skippedCount']++;
       }
       onChecked(page.count);
     }

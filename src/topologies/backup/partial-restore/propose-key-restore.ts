@@ -21,7 +21,7 @@ import {
 
 export interface KeyRestoreResult extends KeyRestoreCounts {
   /** The result in words. It has no name of a key, and so may enter the activity. */
-  readonly what: Text;
+  readonly summary: Text;
 }
 
 export interface KeyRestoreProposal extends Proposal<KeyRestoreResult> {
@@ -37,8 +37,9 @@ export async function proposeKeyRestore(
   selection: KeySelection,
 ): Promise<KeyRestoreProposal> {
   assertActionPossible(await queryTopology(app, topology.id), 'restore');
-  const { missing, pattern, listed = [] } = selection;
-  const mayReplace = (pattern !== undefined && !missing) || listed.some(({ fingerprint }) => fingerprint);
+  const { onlyMissing: missing, pattern, listedKeys: listed = [] } = selection;
+  const mayReplace =
+    (pattern !== undefined && !missing) || listed.some(({ topologyDigest: fingerprint }) => fingerprint);
   const title = text('Restore keys of "{0}" into {1}?', backup.name, topology.name);
   const remarksFor = (replaces: boolean): Text[] => [
     text(
@@ -49,15 +50,15 @@ export async function proposeKeyRestore(
   return {
     title,
     remarks: remarksFor(mayReplace),
-    lines: [],
+    stepLines: [],
     run: (operation) => restoreKeysInto(app, topology, backup, selection, operation),
     async preview(operation) {
-      const { additions, replacements, examples, losses } = await planKeyRestore(
-        { monitor: app.monitor, operation },
-        backup,
-        topology.id,
-        selection,
-      );
+      const {
+        additionCount: additions,
+        replacementCount: replacements,
+        examples,
+        losses,
+      } = await planKeyRestore({ monitor: app.monitor, operation }, backup, topology.id, selection);
       const lines = examples.map((example) =>
         example.replaces
           ? text('Replace {0}', formatKeyWithDatabase(example))
@@ -67,7 +68,7 @@ export async function proposeKeyRestore(
       return {
         title,
         remarks: [describeKeyRestoreCounts(additions, replacements), ...remarksFor(replacements > 0)],
-        lines: remainingCount > 0 ? [...lines, text('and {0} more', formatCount(remainingCount))] : lines,
+        stepLines: remainingCount > 0 ? [...lines, text('and {0} more', formatCount(remainingCount))] : lines,
         losses,
       };
     },
@@ -93,15 +94,15 @@ async function restoreKeysInto(
     const restored = await runOperation(
       app,
       topology,
-      { progressTitle: keyRestoreProgressText(topology), effects: {} },
+      { progressTitle: keyRestoreProgressText(topology), intendedEffects: {} },
       operation,
       (context) =>
         restoreSelectedKeys({ monitor, operation: context }, backup, topology.id, selection, progress),
     );
     const outcome = outcomeWithRemarks(summaryOf(restored, backup, selection))(remarksOn(restored));
-    const what = withSafetyBackupNote(outcome, restored.safetyBackup);
+    const what = withSafetyBackupNote(outcome, restored.safetyBackupName);
     activity.addEvent(topology.id, { severity: outcome.severity, topic: 'data', what, nodes: [] });
-    return { ...restored, what };
+    return { ...restored, summary: what };
   } catch (error) {
     const what = describeInterruptedKeyRestore(backup, progress);
     if (!what) throw error;
@@ -115,7 +116,7 @@ async function restoreKeysInto(
 }
 
 function summaryOf(
-  { added, replaced, selected }: KeyRestoreCounts,
+  { addedCount: added, replacedCount: replaced, selectedCount: selected }: KeyRestoreCounts,
   { name }: Backup,
   { pattern }: KeySelection,
 ): Text {
@@ -128,7 +129,12 @@ function summaryOf(
   );
 }
 
-function remarksOn({ skipped, changedSince, expired, remarks }: KeyRestoreCounts): Text[] {
+function remarksOn({
+  skippedCount: skipped,
+  changedAfterWriteCount: changedSince,
+  expiredCount: expired,
+  remarks,
+}: KeyRestoreCounts): Text[] {
   const countedRemarks: [number, Text][] = [
     [skipped, text('Keys that changed meanwhile were left as they are: {0}.', formatCount(skipped))],
     [
@@ -143,7 +149,7 @@ function remarksOn({ skipped, changedSince, expired, remarks }: KeyRestoreCounts
 /** Undefined if nothing was written. */
 function describeInterruptedKeyRestore(
   { name }: Backup,
-  { written, safetyBackup }: KeyRestoreProgress,
+  { writtenCount: written, safetyBackupName: safetyBackup }: KeyRestoreProgress,
 ): Text | undefined {
   if (written === undefined) return undefined;
   const message = text(

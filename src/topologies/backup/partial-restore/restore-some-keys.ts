@@ -4,8 +4,8 @@ import { formatCount } from '../../../core/model/format';
 import { assertLossAccepted } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { sum } from '../../nodes/keyspace';
+import type { OperationScope } from '../../nodes/operation-scope';
 import { wrapServerError } from '../../nodes/server-errors';
-import type { Work } from '../../nodes/task';
 import { safetyBackupName } from '../backup-layout';
 import { createBackup } from '../create-backup';
 import { type BackupComparison, withBackupComparison } from '../diff/comparison';
@@ -22,8 +22,8 @@ import { type KeyWriteResult, RestoredKeyWriter } from './key-writer';
 
 /** The keys that a partial restore would write now. */
 export interface KeyRestorePlan {
-  readonly additions: number;
-  readonly replacements: number;
+  readonly additionCount: number;
+  readonly replacementCount: number;
   /** The first few of these keys. */
   readonly examples: readonly (Pick<KeyDifference, 'db' | 'key'> & { readonly replaces: boolean })[];
   /** The losses for which the restore would be refused, unless they are accepted. */
@@ -32,31 +32,36 @@ export interface KeyRestorePlan {
 
 export interface KeyRestoreCounts extends KeyWriteResult {
   /** How many keys of the backup were selected, including those that needed no restore. */
-  readonly selected: number;
+  readonly selectedCount: number;
   /** The name of the backup that has the replaced values. Undefined if none was to be replaced. */
-  readonly safetyBackup: string | undefined;
+  readonly safetyBackupName: string | undefined;
 }
 
 /** How far a partial restore has come. Keys that it has written stay if it fails, since clients may have used them. */
 export interface KeyRestoreProgress {
   /** How many keys were written, without those whose reply did not arrive. Undefined until writing begins. */
-  written?: number;
-  safetyBackup?: string;
+  writtenCount?: number;
+  safetyBackupName?: string;
 }
 
 const MAX_EXAMPLES = 20;
 
 /** Changes nothing. @throws Failure, Cancelled */
 export function planKeyRestore(
-  work: Work,
+  scope: OperationScope,
   backup: Backup,
   topologyId: string,
   selection: KeySelection,
 ): Promise<KeyRestorePlan> {
-  return withKeysToRestore(work, backup, topologyId, selection, async (_, { pages }, losses) => {
+  return withKeysToRestore(scope, backup, topologyId, selection, async (_, { pages }, losses) => {
     const replacements = sum(pages.map((page) => page.replacementCount));
     const examples = pages.values().flatMap(examplesOf).take(MAX_EXAMPLES).toArray();
-    return { additions: sum(pages.map(({ count }) => count)) - replacements, replacements, examples, losses };
+    return {
+      additionCount: sum(pages.map(({ count }) => count)) - replacements,
+      replacementCount: replacements,
+      examples,
+      losses,
+    };
   });
 }
 
@@ -72,59 +77,61 @@ function examplesOf(page: KeyPageToRestore): KeyRestorePlan['examples'] {
  * @throws LossNotAcceptedFailure if the keys do not fit; Failure, Cancelled
  */
 export function restoreSelectedKeys(
-  work: Work,
+  scope: OperationScope,
   backup: Backup,
   topologyId: string,
   selection: KeySelection,
   progress: KeyRestoreProgress = {},
 ): Promise<KeyRestoreCounts> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   return withKeysToRestore(
-    work,
+    scope,
     backup,
     topologyId,
     selection,
-    async (comparison, { pages, selected, expired }, losses) => {
+    async (comparison, { pages, selectedCount: selected, expiredCount: expired }, losses) => {
       assertLossAccepted(operation, losses, text('Raise the memory limit.'));
       if (pages.some(({ replacementCount }) => replacementCount > 0)) {
-        const { saved: existingBackups } = await listBackups(await monitor.connect(), operation.signal);
+        const { completed: existingBackups } = await listBackups(await monitor.connect(), operation.signal);
         const name = safetyBackupName(
           comparison.masters.target.topology.name,
           monitor.now(),
           existingBackups,
         );
-        progress.safetyBackup = (await createBackup(work, topologyId, name)).name;
+        progress.safetyBackupName = (await createBackup(scope, topologyId, name)).name;
       }
-      const writer = new RestoredKeyWriter(work, comparison, pages);
-      operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.totalKeyCount)));
+      const writer = new RestoredKeyWriter(scope, comparison, pages);
+      operation.reportStep(text('Restoring keys: {0} of {1}', '0', formatCount(writer.totalKeyCount)));
       try {
         const writtenKeys = await writer.run();
         return {
           ...writtenKeys,
-          expired: expired + writtenKeys.expired,
-          selected,
-          safetyBackup: progress.safetyBackup,
+          expiredCount: expired + writtenKeys.expiredCount,
+          selectedCount: selected,
+          safetyBackupName: progress.safetyBackupName,
         };
       } finally {
-        progress.written = writer.countWritten();
+        progress.writtenCount = writer.countWritten();
       }
     },
   );
 }
 
 function withKeysToRestore<T>(
-  work: Work,
+  scope: OperationScope,
   backup: Backup,
   topologyId: string,
   selection: KeySelection,
   action: (comparison: BackupComparison, chosen: KeysToRestore, losses: readonly Text[]) => Promise<T>,
 ): Promise<T> {
-  return withBackupComparison(work, backup, topologyId, async (comparison) => {
-    const chosenKeys = await findKeysToRestore(work, comparison, selection);
+  return withBackupComparison(scope, backup, topologyId, async (comparison) => {
+    const chosenKeys = await findKeysToRestore(scope, comparison, selection);
     return action(
       comparison,
       chosenKeys,
-      await comparison.retry((target) => findKeyRestoreMemoryProblems(work, target, chosenKeys.pages)),
+      await comparison.retryIfMastersChange((target) =>
+        findKeyRestoreMemoryProblems(scope, target, chosenKeys.pages),
+      ),
     );
   }).catch((error: unknown) => {
     throw wrapServerError(text('{0} was not restored', backup.name), error);

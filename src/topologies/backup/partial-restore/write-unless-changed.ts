@@ -4,7 +4,7 @@ import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
 import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../core/redis/connection';
-import { ConnectionLost, ServerError } from '../../../core/redis/reply';
+import { ConnectionLostError, ServerError } from '../../../core/redis/reply';
 import { compareKeyDigests } from '../../compare-data/compare-keys';
 import { type DumpedKeyBatch, KEY_RECORD_FORMAT } from '../../compare-data/key-batch';
 import {
@@ -22,7 +22,7 @@ import {
   tryInDatabase,
 } from '../../nodes/keyspace';
 import { serverTargetOf } from '../../nodes/node-handle';
-import type { Work } from '../../nodes/task';
+import type { OperationScope } from '../../nodes/operation-scope';
 import type { BackupComparison } from '../diff/comparison';
 import type { LoadedBackupServer } from '../restore/loaded-server';
 import { encodeRestoreCommands } from '../restore/restore-keys';
@@ -71,7 +71,7 @@ export interface ConditionalKeyWrite {
   readonly master: RestoreTargetMaster;
   readonly batch: DumpedKeyBatch;
   /** The digest that the master must have for each key, in the order of the batch. */
-  readonly fingerprints: readonly DigestLine[];
+  readonly expectedDigests: readonly DigestLine[];
   /** Called with the position of each key that was written, also if a later one fails. */
   onWritten(index: number): void;
 }
@@ -81,11 +81,11 @@ const keysRejectedFailure = ({ name }: ConnectedServer, why: string): Failure =>
 
 /** @throws Failure, Cancelled, and connection errors */
 export async function writeKeysUnlessChanged(
-  work: Work<RedisServerAccess>,
+  scope: OperationScope<RedisServerAccess>,
   comparison: BackupComparison,
   write: ConditionalKeyWrite,
 ): Promise<void> {
-  const { master, batch, fingerprints, onWritten } = write;
+  const { master, batch, expectedDigests: fingerprints, onWritten } = write;
   const { command } = await comparison.comparedServerOf(master);
   const indexesToWatch: number[] = command ? [] : [...fingerprints.keys()];
   for (let doneCount = indexesToWatch.length; doneCount < batch.count;) {
@@ -112,14 +112,14 @@ export async function writeKeysUnlessChanged(
     }
     if (error !== undefined) throw keysRejectedFailure(master, error);
   }
-  if (indexesToWatch.length > 0) await writeWithWatch(work, comparison, write, indexesToWatch);
+  if (indexesToWatch.length > 0) await writeWithWatch(scope, comparison, write, indexesToWatch);
 }
 
 /** Uses WATCH, for large values and for servers without scripts. It takes several round trips for each key. */
 async function writeWithWatch(
-  { monitor }: Work<RedisServerAccess>,
+  { monitor }: OperationScope<RedisServerAccess>,
   comparison: BackupComparison,
-  { source, master, batch, fingerprints, onWritten }: ConditionalKeyWrite,
+  { source, master, batch, expectedDigests: fingerprints, onWritten }: ConditionalKeyWrite,
   indexes: readonly number[],
 ): Promise<void> {
   const { db } = batch;
@@ -127,10 +127,10 @@ async function writeWithWatch(
   let wasConnected = false;
   // A connection reopens by itself, and would then write without having watched the key.
   const login = async () => {
-    if (wasConnected) throw new ConnectionLost('connection lost');
-    return target.login?.();
+    if (wasConnected) throw new ConnectionLostError('connection lost');
+    return target.readLogin?.();
   };
-  using connection = new NodeConnection({ ...target, login });
+  using connection = new NodeConnection({ ...target, readLogin: login });
   await connection.connect(BULK_TIMEOUT_MS);
   wasConnected = true;
   const server = { name: master.name, connection };
@@ -139,7 +139,7 @@ async function writeWithWatch(
     const singleKeyBatch = batch.slice(index, index + 1);
     await runInDatabase(server, db, [['UNWATCH'], ['WATCH', ...singleKeyBatch.keys()]]);
     const keys = singleKeyBatch.keys().map((key) => key.toString('latin1'));
-    const [currentDigest = ''] = await comparison.readFingerprints(server, { db, keys });
+    const [currentDigest = ''] = await comparison.readKeyDigests(server, { db, keys });
     if (
       compareKeyDigests(
         parseDigestLine(fingerprints[index] ?? ''),
@@ -150,13 +150,13 @@ async function writeWithWatch(
       continue;
     // If MULTI were refused within the pipe, RESTORE would run unguarded.
     await runInDatabase(server, db, [['MULTI']]);
-    const [refusal] = await connection.pipe(
+    const [refusal] = await connection.pipeEncodedCommands(
       encodeRestoreCommands(source, singleKeyBatch),
       2,
       BULK_TIMEOUT_MS,
     );
     if (refusal) throw keysRejectedFailure(master, refusal.message);
-    const [replies] = await connection.batchBytes([['EXEC']], BULK_TIMEOUT_MS);
+    const [replies] = await connection.runAllSettledAsBytes([['EXEC']], BULK_TIMEOUT_MS);
     const error = [replies].flat().find((reply: unknown) => reply instanceof Error);
     if (error instanceof Error) throw keysRejectedFailure(master, error.message);
     if (replies) onWritten(index);

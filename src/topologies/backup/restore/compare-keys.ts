@@ -13,7 +13,7 @@ import {
   scanKeys,
   sum,
 } from '../../nodes/keyspace';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import type { LoadedBackupServer } from './loaded-server';
 import type { RestoreTarget } from './restore-target';
 import { isSameTimeSeries, TIME_SERIES_TYPE } from './time-series';
@@ -28,7 +28,7 @@ export interface KeyDifferenceCounts {
   /** Values that their module serializes differently each time. Only their type and expiry were compared. */
   unchecked: number;
   /** One of the missing or different keys, with its database. */
-  example?: string;
+  exampleKey?: string;
 }
 
 /** A restore sets the time of expiry itself, so only the two readings of the clock differ. In ms. */
@@ -73,7 +73,7 @@ export async function compareRestoredKeys(
   const compareAll = (source: ConnectedServer): Promise<void> => {
     const comparers = new Map<ConnectedServer, Promise<KeyComparer>>();
     return forEachWithReadAhead(scanKeys(source, signal), ({ db, keys: page }) =>
-      settleAll(
+      awaitAllThenThrow(
         groupBy(page, target.masterOfKey).map(async (keys) => {
           const master = target.masterOfKey(keys[0]);
           const compare = await getOrCreate(comparers, master, () =>
@@ -84,17 +84,20 @@ export async function compareRestoredKeys(
             if (verdict === 'same' || verdict === 'extra' || verdict === 'changing') continue;
             counts[verdict]++;
             if (verdict !== 'unchecked')
-              counts.example ??= `db${db} ${JSON.stringify(String(keys[i]).slice(0, 100))}`;
+              counts.exampleKey ??= `db${db} ${JSON.stringify(String(keys[i]).slice(0, 100))}`;
           }
           onCompared(keys.length);
         }),
       ),
     );
   };
-  await settleAll(sources.map(compareAll));
+  await awaitAllThenThrow(sources.map(compareAll));
   const targetCounts = await countKeysByDatabase(target);
   for (const [db, count] of targetCounts)
-    counts.extra += Math.max(0, count - sum(sources.map(({ keys }) => keys.get(db) ?? 0)));
+    counts.extra += Math.max(
+      0,
+      count - sum(sources.map(({ keyCountByDatabase: keys }) => keys.get(db) ?? 0)),
+    );
   return counts;
 }
 

@@ -1,7 +1,7 @@
 /** Tells without a server whether a snapshot or an append-only file is empty. What is not understood counts as data. */
 
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
-import { decodeSnapshotHeader } from '../../data-files/decode-snapshot';
+import { decodeRdbHeader } from '../../data-files/decode-snapshot';
 import { type LocalDataFile, measureDataFile, readFileStart } from '../data-file';
 
 /** Files without keys are tiny, unless commands deleted them. Longer ones are not searched. */
@@ -19,7 +19,7 @@ export async function areDataFilesEmpty(parts: readonly LocalDataFile[]): Promis
       if (!(await isEmptyWhenDecoded(part, content))) keys.addUnknown();
       continue;
     }
-    const start = part.content === 'snapshot' ? endOfEmptySnapshot(content) : 0;
+    const start = part.contentKind === 'snapshot' ? endOfEmptySnapshot(content) : 0;
     if (
       start === undefined ||
       content.length >= MAX_SCANNED_BYTES ||
@@ -32,7 +32,7 @@ export async function areDataFilesEmpty(parts: readonly LocalDataFile[]): Promis
 
 /** For a snapshot that Valkey has compressed as a whole. Commands after it count as data. */
 async function isEmptyWhenDecoded(part: LocalDataFile, content: string): Promise<boolean> {
-  const { bytes } = await decodeSnapshotHeader(Buffer.from(content, 'latin1'));
+  const { bytes } = await decodeRdbHeader(Buffer.from(content, 'latin1'));
   if (!bytes || endOfEmptySnapshot(bytes.toString('latin1')) === undefined) return false;
   return (await measureDataFile(part, NEVER_ABORTED)).isSnapshot;
 }

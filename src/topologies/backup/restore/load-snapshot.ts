@@ -7,7 +7,7 @@ import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
 import type { RedisServerAccess, TopologyReader } from '../../../core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../core/redis/connection';
-import { NoRoute } from '../../../core/redis/dial';
+import { NoRouteError } from '../../../core/redis/dial';
 import { cancelableDelay } from '../../../core/wait';
 import {
   type DumpFileLocation,
@@ -23,8 +23,8 @@ import {
   tryInDatabase,
 } from '../../nodes/keyspace';
 import { openDedicatedConnection, serverTargetOf } from '../../nodes/node-handle';
-import type { Work } from '../../nodes/task';
-import { ConditionNotMet, settleAll, waitUntil } from '../../nodes/wait';
+import type { OperationScope } from '../../nodes/operation-scope';
+import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../../servers/temporary-server';
 import { changeSettingsTemporarily } from '../../temporary-changes/note-changes';
 import type { RestoreTargetMaster } from './restore-target';
@@ -33,7 +33,7 @@ import type { RestoreTargetMaster } from './restore-target';
 export const REPLICA_SYNC_TIMEOUT_MS = 30_000;
 
 /** A snapshot that waits in its master's folder. */
-export interface StagedSnapshot {
+export interface StagedRdb {
   readonly master: RestoreTargetMaster;
   readonly file: StagedFile;
   readonly dumpFile: DumpFileLocation;
@@ -41,10 +41,10 @@ export interface StagedSnapshot {
   readonly keepsRdbCompression: boolean;
 }
 
-export interface LoadedShard extends Pick<ReloadResult, 'counts'> {
+export interface LoadedShard extends Pick<ReloadResult, 'keyCounts'> {
   readonly master: RestoreTargetMaster;
   /** The number of its replicas, and of those that have loaded and stored the data. */
-  readonly replicas: number;
+  readonly replicaCount: number;
   readonly syncedReplicaCount: number;
 }
 
@@ -54,12 +54,12 @@ export interface LoadedShard extends Pick<ReloadResult, 'counts'> {
  * @param mayRecreateTopology whether the topology counts as incomplete should this process die
  * @throws Failure, Cancelled
  */
-export async function loadStagedSnapshot(
-  work: Work,
-  shard: StagedSnapshot,
+export async function loadStagedRdb(
+  scope: OperationScope,
+  shard: StagedRdb,
   mayRecreateTopology = false,
 ): Promise<LoadedShard> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const { master, file, dumpFile } = shard;
   const replicas = master.replicas.map((node) => ({
     name: node.name,
@@ -73,14 +73,19 @@ export async function loadStagedSnapshot(
     ({ name }, error) => warnOnError(monitor.log, `${name}: rdbcompression was not set`)(error),
   );
   try {
-    operation.step(text('{0} is loading its snapshot', master.name));
-    const reloadResult = await reloadSnapshot(work, master, file.install, mayRecreateTopology);
+    operation.reportStep(text('{0} is loading its snapshot', master.name));
+    const reloadResult = await reloadMasterFromRdb(
+      scope,
+      master,
+      file.moveToDestination,
+      mayRecreateTopology,
+    );
     if (mayRecreateTopology) await rewriteAofAfterSync(master, replicas.length, operation.signal);
     const { replicationId } = reloadResult;
-    const replicaSyncs = settleAll(
+    const replicaSyncs = awaitAllThenThrow(
       replicas.map((replica) => waitForReplicaSync(monitor, replica, master, replicationId)),
     );
-    operation.step(text('Waiting for the nodes to store the data'));
+    operation.reportStep(text('Waiting for the nodes to store the data'));
     await Promise.allSettled([replicaSyncs]);
     // Also after a failure or cancellation: the synchronization has left a snapshot of the new data.
     await operation.assertLockHeld?.();
@@ -98,8 +103,8 @@ export async function loadStagedSnapshot(
     throwIfCancelled(operation.signal);
     return {
       master,
-      counts: reloadResult.counts,
-      replicas: replicas.length,
+      keyCounts: reloadResult.keyCounts,
+      replicaCount: replicas.length,
       syncedReplicaCount: (await replicaSyncs).filter(Boolean).length,
     };
   } finally {
@@ -166,7 +171,11 @@ async function withLocalConnection<T>(
   action: (server: ConnectedServer) => Promise<T>,
 ): Promise<T> {
   const target = serverTargetOf(monitor, node);
-  using connection = new NodeConnection({ ...target, address: undefined, published: undefined });
+  using connection = new NodeConnection({
+    ...target,
+    containerAddress: undefined,
+    publishedAddress: undefined,
+  });
   return await action({ name, connection });
 }
 
@@ -181,7 +190,7 @@ export async function allowsDebugCommand(
     return Array.isArray(help);
   } catch (error) {
     // It does not listen on its loopback address.
-    if (error instanceof NoRoute && error.how === 'refused') return false;
+    if (error instanceof NoRouteError && error.failureKind === 'refused') return false;
     throw error;
   }
 }
@@ -196,7 +205,7 @@ interface ReloadResult {
    * The keys that it had right after loading, and those in the file that had expired. Undefined if it may have replaced the
    * file by a snapshot of its own, or does not verify checksums.
    */
-  readonly counts: { readonly keys: number; readonly expired: number } | undefined;
+  readonly keyCounts: { readonly keyCount: number; readonly expiredCount: number } | undefined;
 }
 
 /**
@@ -206,8 +215,8 @@ interface ReloadResult {
  * @param mayRecreateTopology lets replicas synchronize first, and leaves the rewrite to {@link rewriteAofAfterSync}
  * @throws Failure, Cancelled
  */
-export function reloadSnapshot(
-  { monitor, operation: { signal, assertLockHeld } }: Work<RedisServerAccess>,
+export function reloadMasterFromRdb(
+  { monitor, operation: { signal, assertLockHeld } }: OperationScope<RedisServerAccess>,
   master: RestoreTargetMaster,
   putFile: () => Promise<void>,
   mayRecreateTopology = false,
@@ -233,10 +242,13 @@ export function reloadSnapshot(
     const after = parseInfo(String((await runInDatabase(server, 0, commands, DATA_LOAD_TIMEOUT_MS)).at(-1)));
     const hasNotSavedMeanwhile =
       !isSavingOrRewriting(before) && SAVE_FIELDS.every((field) => before.get(field) === after.get(field));
-    const counts = { keys: keyCountIn(after), expired: Number(after.get('rdb_last_load_keys_expired')) };
+    const counts = {
+      keyCount: keyCountIn(after),
+      expiredCount: Number(after.get('rdb_last_load_keys_expired')),
+    };
     return {
       replicationId: requireMasterReplicationId(master, after),
-      counts: verifiesChecksum && hasNotSavedMeanwhile ? counts : undefined,
+      keyCounts: verifiesChecksum && hasNotSavedMeanwhile ? counts : undefined,
     };
   });
 }
@@ -276,7 +288,7 @@ async function rewriteAofAfterSync(
         ? currentInfo
         : new ConditionNotMet('a replica has not reconnected');
     },
-    { signal, timeoutMs: REPLICA_SYNC_TIMEOUT_MS, everyMs: 10 },
+    { signal, timeoutMs: REPLICA_SYNC_TIMEOUT_MS, pollIntervalMs: 10 },
   );
   if (info.get('aof_enabled') === '1') await runInDatabase(master, 0, [['BGREWRITEAOF']]);
 }

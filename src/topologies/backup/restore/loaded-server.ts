@@ -8,7 +8,7 @@ import { type Text, text } from '../../../core/model/text';
 import { generatePassword } from '../../create/new-secrets';
 import { AOF_REPLAY_CONFIG, aofReplayFailure, aofReplayLosses } from '../../data-files/aof-replay';
 import { deleteAllKeys, keyCountsByDatabase, runInDatabase } from '../../nodes/keyspace';
-import { snapshotLoadFailure } from '../../nodes/load-failure';
+import { rdbLoadFailure } from '../../nodes/load-failure';
 import { parseServerMemory } from '../../nodes/memory-limits';
 import { ConditionNotMet, waitUntil } from '../../nodes/wait';
 import { readServerVersion } from '../../servers/inspect-image';
@@ -23,7 +23,7 @@ import {
   backupShardPath,
   backupVolumeName,
   DUMP_FILE,
-  type SnapshotFiles,
+  type RestorableFiles,
 } from '../backup-layout';
 import { assertBackupVolumeExists } from '../backup-volume';
 import type { LoadedModule } from './modules';
@@ -34,7 +34,7 @@ const CONFIG_FILE = 'saved-data.conf';
 /** The server's folder. It has a link to the snapshot, which SAVE replaces without touching the backup. */
 const WORK_DIR = '/loaded';
 
-export const LOADED_SNAPSHOT_PATH = `${WORK_DIR}/${DUMP_FILE}`;
+export const LOADED_RDB_PATH = `${WORK_DIR}/${DUMP_FILE}`;
 
 /** More than servers in use have; databases without keys cost next to nothing. */
 export const BACKUP_SERVER_DATABASE_COUNT = 1024;
@@ -48,17 +48,17 @@ export interface ServerSoftware {
 /** A temporary server that has loaded a snapshot, for reading from. */
 export interface LoadedBackupServer extends TemporaryServer {
   /** Number of keys by database, without those that had expired when it loaded them. */
-  readonly keys: ReadonlyMap<number, number>;
+  readonly keyCountByDatabase: ReadonlyMap<number, number>;
   /** The number of keys that had expired. Servers before 7.0 do not report it. */
-  readonly expired: number;
+  readonly expiredCount: number;
   /** The parts of an append-only file that the server could not replay, in whole sentences. */
-  readonly losses: readonly Text[];
+  readonly aofReplayLosses: readonly Text[];
   /** The memory that the data takes. */
-  readonly bytes: number;
+  readonly memoryBytes: number;
   /** The size of the file that it has loaded. */
   readonly fileBytes: number;
   /** A snapshot of everything but the keys. A second server makes it, so this one keeps them. */
-  snapshotWithoutKeys(): Promise<Buffer>;
+  createRdbWithoutKeys(): Promise<Buffer>;
 }
 
 /**
@@ -89,10 +89,10 @@ async function loadShard(
     image,
     volume: { name: volume, target: BACKUP_MOUNT_DIR, readOnly: true },
     // Without its file, a server would start empty.
-    setup: `ls ${file} && mkdir ${WORK_DIR} && ${provideFileCommand}`,
+    setupScript: `ls ${file} && mkdir ${WORK_DIR} && ${provideFileCommand}`,
     command: `${product}-server /${CONFIG_FILE}`,
     waitMessage: text('Loading the backup of {0}', shard.node),
-    fill: (id: string, port: number) =>
+    copyFilesInto: (id: string, port: number) =>
       writeContainerFiles(
         engine,
         id,
@@ -102,16 +102,16 @@ async function loadShard(
           signal,
         },
       ),
-    login: async () => ({ password }),
-    failure: (output: string) =>
-      aofReplayFailure(shard.node, image, output) ?? snapshotLoadFailure(shard.node, image, output),
+    readLogin: async () => ({ password }),
+    startFailureFrom: (output: string) =>
+      aofReplayFailure(shard.node, image, output) ?? rdbLoadFailure(shard.node, image, output),
   };
   const server = await startTemporaryServer(engine, options, signal);
   try {
     // On a busy engine, the first tunnels to many servers can time out.
     const pollInfo = () =>
       server.connection.run(['INFO']).then(String, (error: unknown) => {
-        if (server.hasEnded()) throw options.failure(server.output());
+        if (server.hasExited()) throw options.startFailureFrom(server.output());
         return new ConditionNotMet(errorMessage(error));
       });
     const info = parseInfo(
@@ -119,15 +119,16 @@ async function loadShard(
     );
     return {
       ...server,
-      keys: keyCountsByDatabase(info),
-      expired: Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
-      losses: isAof ? aofReplayLosses(shard.node, image, server.output()) : [],
-      bytes: parseServerMemory(info).data,
+      keyCountByDatabase: keyCountsByDatabase(info),
+      expiredCount:
+        Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
+      aofReplayLosses: isAof ? aofReplayLosses(shard.node, image, server.output()) : [],
+      memoryBytes: parseServerMemory(info).data,
       fileBytes: shard.bytes,
-      snapshotWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
+      createRdbWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
     };
   } catch (error) {
-    await server.end();
+    await server.stopAndRemove();
     throw error;
   }
 }
@@ -165,11 +166,11 @@ async function saveWithoutKeys(
   try {
     await deleteAllKeys(server, signal);
     await runInDatabase(server, 0, [['SAVE']]);
-    const snapshot = await readContainerFile(engine, server.containerId, LOADED_SNAPSHOT_PATH, signal);
+    const snapshot = await readContainerFile(engine, server.containerId, LOADED_RDB_PATH, signal);
     if (!snapshot) throw new Failure(text('The backup could not be read'));
     return snapshot;
   } finally {
-    await server.end();
+    await server.stopAndRemove();
   }
 }
 
@@ -180,7 +181,7 @@ async function saveWithoutKeys(
 export async function withLoadedBackupServers<T>(
   engine: Engine,
   software: ServerSoftware,
-  backup: SnapshotFiles,
+  backup: RestorableFiles,
   signal: AbortSignal,
   action: (servers: LoadedBackupServer[]) => Promise<T>,
 ): Promise<T> {
@@ -193,6 +194,6 @@ export async function withLoadedBackupServers<T>(
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     return await action(loadedServers);
   } finally {
-    await Promise.all(loadedServers.map((server) => server.end()));
+    await Promise.all(loadedServers.map((server) => server.stopAndRemove()));
   }
 }

@@ -13,10 +13,10 @@ import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
 import { readAclUsers, runCommandBatches } from '../../lockout/admit-clients';
 import {
+  aclRulesDenyingData,
+  aclRulesDenyingSave,
   beginLockoutCommands,
   createRestoreLoaderUser,
-  denyDataRules,
-  denySaveRules,
   endLockoutCommands,
   type RestoreLoaderUser,
   type ServerCommandInfo,
@@ -29,10 +29,10 @@ import {
   tryInDatabase,
 } from '../../nodes/keyspace';
 import { openDedicatedConnection } from '../../nodes/node-handle';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import { recordTemporaryChanges } from '../../temporary-changes/note-changes';
 import { describeUndoProblems } from '../../temporary-changes/undo-changes';
-import type { RestoreWork } from './restore-target';
+import type { RestoreScope } from './restore-target';
 
 /** The nodes that clients must be locked out of, or why that is impossible. */
 export interface ClientLockoutPlan {
@@ -48,14 +48,15 @@ export async function planClientLockout(
   // Its nodes have started with a lockout (create/seed-lockout.ts).
   if (topology.state === 'creating') return { nodes: [], losses: [] };
   const nodes = topology.nodes.filter(
-    ({ answer }) => answer.kind === 'data' || (answer.kind === 'unreachable' && answer.reason === 'loading'),
+    ({ pollResult }) =>
+      pollResult.kind === 'data' || (pollResult.kind === 'unreachable' && pollResult.reason === 'loading'),
   );
-  const [loss] = (await settleAll(nodes.map((node) => findLockoutObstacle(monitor, node)))).flat();
+  const [loss] = (await awaitAllThenThrow(nodes.map((node) => findLockoutObstacle(monitor, node)))).flat();
   return loss ? { nodes: [], losses: [loss] } : { nodes, losses: [] };
 }
 
 async function findLockoutObstacle(monitor: RedisServerAccess, { id, name }: NodeSnapshot): Promise<Text[]> {
-  const replies = await (await monitor.connectionTo(id)).batch(
+  const replies = await (await monitor.connectionTo(id)).runAllSettled(
     [
       ['ACL', 'LIST'],
       ['ACL', 'WHOAMI'],
@@ -87,7 +88,7 @@ type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<ClientLoc
  * @throws what `action` throws; Failure, NoRoute, NoReply
  */
 export async function withClientsLockedOut<T>(
-  { monitor, to: target, operation }: RestoreWork,
+  { monitor, target, operation }: RestoreScope,
   { nodes, source, creator }: LockoutOptions,
   action: () => Promise<T>,
 ): Promise<{ result: T; problems: readonly Text[] }> {
@@ -100,10 +101,10 @@ export async function withClientsLockedOut<T>(
       (node): LockoutChange => ({ kind: 'lockout', ...toChangedNode(node), loader: loaderUser.user, source }),
     );
     await operation.assertLockHeld?.();
-    const changeNote = await recordTemporaryChanges(monitor, lockouts, { creator });
+    const changeNote = await recordTemporaryChanges(monitor, lockouts, { creatorLease: creator });
     const endLockout = async (): Promise<Text[]> => describeUndoProblems(await changeNote.undo());
     const run = async (): Promise<T> => {
-      await settleAll(servers.map((server) => lockOutClients(server, topology, loaderUser)));
+      await awaitAllThenThrow(servers.map((server) => lockOutClients(server, topology, loaderUser)));
       await target.logIn(loaderUser);
       return action();
     };
@@ -111,7 +112,7 @@ export async function withClientsLockedOut<T>(
       const problems = await endLockout().catch(
         warnOnError(monitor.log, `the lockout of ${topology.name} is still recorded`),
       );
-      for (const problem of problems ?? []) (operation.onRemark ?? operation.step)(problem);
+      for (const problem of problems ?? []) (operation.onRemark ?? operation.reportStep)(problem);
       throw error;
     });
     return { result, problems: await endLockout() };
@@ -137,7 +138,7 @@ async function lockOutClients(
     shape === 'sentinel' || mayBeMonitoredBySentinels(server),
   ]);
   const loader = { name: user, passwordHash, permissionsFrom: String(currentUser) };
-  const denyRules = [...denyDataRules(commands), ...denySaveRules(commands ?? [], hasSentinels)];
+  const denyRules = [...aclRulesDenyingData(commands), ...aclRulesDenyingSave(commands ?? [], hasSentinels)];
   await runCommandBatches(server, beginLockoutCommands(users, loader, denyRules));
   await disconnectBlockedClients(server);
 }
@@ -166,7 +167,7 @@ async function disconnectBlockedClients(server: ConnectedServer): Promise<void> 
   if ((await queryInfo(server, 'clients')).get('blocked_clients') === '0') return;
   const [list] = await runInDatabase(server, 0, [['CLIENT', 'LIST', 'TYPE', 'normal']]);
   const blocked = parseClientList(String(list)).filter(
-    ({ blocked, command }) => blocked && !command.startsWith('wait'),
+    ({ isBlocked: blocked, command }) => blocked && !command.startsWith('wait'),
   );
   await runCommandBatches(server, [
     blocked.map((client) => ['CLIENT', 'KILL', 'ADDR', clientAddressOf(client)]),

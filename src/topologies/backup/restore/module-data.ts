@@ -20,21 +20,21 @@ import {
   runIfSupported,
   runOnEachKey,
 } from '../../nodes/keyspace';
-import type { Work } from '../../nodes/task';
-import { allowsDebugCommand, reloadSnapshot, waitForAofRewrite } from './load-snapshot';
+import type { OperationScope } from '../../nodes/operation-scope';
+import { allowsDebugCommand, reloadMasterFromRdb, waitForAofRewrite } from './load-snapshot';
 import type { LoadedBackupServer } from './loaded-server';
 import type { LoadedModule } from './modules';
-import type { RestoreTargetMaster, RestoreWork } from './restore-target';
+import type { RestoreScope, RestoreTargetMaster } from './restore-target';
 
 export type ModuleDataPlan =
   | { readonly kind: 'flush' }
-  | { readonly kind: 'load'; readonly snapshot: Buffer; readonly indexes: readonly string[] }
+  | { readonly kind: 'load'; readonly keylessRdb: Buffer; readonly indexes: readonly string[] }
   /** The masters do not allow DEBUG, so what they have could not be brought back: only their keys are deleted. */
   | { readonly kind: 'keep' };
 
 /** Decides how the masters get the backup's module data, and names what they cannot get. Changes nothing. */
 export async function planModuleData(
-  { monitor, to: target }: RestoreWork,
+  { monitor, target }: RestoreScope,
   sources: readonly LoadedBackupServer[],
   modules: readonly LoadedModule[],
 ): Promise<{ plan: ModuleDataPlan; losses: Text[] }> {
@@ -65,8 +65,8 @@ export async function planModuleData(
     differingIndexNames,
     server.name,
   );
-  const snapshot = await server.snapshotWithoutKeys();
-  return { plan: { kind: 'load', snapshot, indexes }, losses: differingIndexNames ? [loss] : [] };
+  const snapshot = await server.createRdbWithoutKeys();
+  return { plan: { kind: 'load', keylessRdb: snapshot, indexes }, losses: differingIndexNames ? [loss] : [] };
 }
 
 /** The names of saved indexes that one of the servers lacks or defines differently, separated by commas. */
@@ -95,11 +95,11 @@ async function readIndexDefinitions(server: ConnectedServer): Promise<Map<string
 
 /** Deletes all keys of a master, and leaves it with the planned module data. @throws Failure, Cancelled */
 export async function emptyMasterForRestore(
-  work: Work,
+  scope: OperationScope,
   master: RestoreTargetMaster,
   plan: ModuleDataPlan,
 ): Promise<void> {
-  const { monitor, operation } = work;
+  const { monitor, operation } = scope;
   const { signal, assertLockHeld } = operation;
   // Some setups disable FLUSHALL by renaming it.
   if (plan.kind === 'keep' || (await runIfSupported(master, ['FLUSHALL', 'SYNC'])) === null)
@@ -110,8 +110,8 @@ export async function emptyMasterForRestore(
   const { id } = requireContainer(master.node);
   const { folder, file } = await readDumpFileLocation(master);
   const owner = await readFolderOwner(engine, id, folder, signal);
-  const files = [{ path: file, content: plan.snapshot, mode: 0o644, uid: 0, gid: 0, ...owner }];
-  await reloadSnapshot(work, master, () => writeContainerFiles(engine, id, folder, files, { signal }));
+  const files = [{ path: file, content: plan.keylessRdb, mode: 0o644, uid: 0, gid: 0, ...owner }];
+  await reloadMasterFromRdb(scope, master, () => writeContainerFiles(engine, id, folder, files, { signal }));
   await waitForAofRewrite(master, signal);
   if (!isDeepStrictEqual(await listSearchIndexes(master), plan.indexes))
     throw new Failure(text('The search indexes of {0} differ from those in the backup', master.name));

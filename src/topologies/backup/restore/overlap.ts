@@ -20,7 +20,7 @@ import type { LoadedBackupServer } from './loaded-server';
 
 /** Two files that have the same keys, and so are not shards of one cluster. */
 export interface KeyOverlap {
-  readonly what: Text;
+  readonly message: Text;
   /** Whether keys have different values in them. */
   readonly hasDifferentValues: boolean;
   /** Whether they have no other keys, like the files of a master and its replica. */
@@ -42,7 +42,7 @@ export async function removeDuplicateKeys(
   const remaining: LoadedBackupServer[] = [];
   for (const server of sources) {
     const slots = new Set<number>();
-    const earlierServers = processed.map((earlier) => ({ ...earlier, shared: { keys: 0, different: 0 } }));
+    const earlierServers = processed.map((earlier) => ({ ...earlier, shared: { total: 0, different: 0 } }));
     for await (const { db, keys } of scanKeys(server, signal)) {
       const keySlots = keys.map(keySlotOfBytes);
       for (const slot of keySlots) slots.add(slot);
@@ -53,7 +53,7 @@ export async function removeDuplicateKeys(
           await removeSharedKeys(earlier.server, server, db, candidates, earlier.shared, signal);
       }
     }
-    const overlapping = earlierServers.filter(({ shared }) => shared.keys > 0);
+    const overlapping = earlierServers.filter(({ shared }) => shared.total > 0);
     overlaps.push(...overlapping.map((earlier) => describeOverlap(earlier.server, server, earlier.shared)));
     processed.push({ server, slots });
     remaining.push(overlapping.length > 0 ? await withFreshCounts(server) : server);
@@ -63,11 +63,15 @@ export async function removeDuplicateKeys(
 
 async function withFreshCounts(server: LoadedBackupServer): Promise<LoadedBackupServer> {
   const info = await queryInfo(server);
-  return { ...server, keys: keyCountsByDatabase(info), bytes: parseServerMemory(info).data };
+  return {
+    ...server,
+    keyCountByDatabase: keyCountsByDatabase(info),
+    memoryBytes: parseServerMemory(info).data,
+  };
 }
 
 interface SharedKeyCounts {
-  keys: number;
+  total: number;
   different: number;
 }
 
@@ -85,16 +89,16 @@ async function removeSharedKeys(
   const verdicts =
     sharedKeys.length > 0 ? await (await createBackupKeyComparer(first, second, signal))(db, sharedKeys) : [];
   shared.different += verdicts.filter((verdict) => verdict === 'different').length;
-  shared.keys += sum((await runOnEachKey(second, db, 'DEL', sharedKeys)).map(Number));
+  shared.total += sum((await runOnEachKey(second, db, 'DEL', sharedKeys)).map(Number));
 }
 
 function describeOverlap(
   first: LoadedBackupServer,
   second: LoadedBackupServer,
-  { keys, different }: SharedKeyCounts,
+  { total: keys, different }: SharedKeyCounts,
 ): KeyOverlap {
   return {
-    what: text(
+    message: text(
       '{0} and {1} are not shards of one cluster, because they overlap (keys in both: {2}; with different values: {3}). For keys in both, the value from {0} is used.',
       first.name,
       second.name,
@@ -102,7 +106,7 @@ function describeOverlap(
       formatCount(different),
     ),
     hasDifferentValues: different > 0,
-    hasIdenticalKeySets: [first, second].every((server) => sum(server.keys.values()) === keys),
+    hasIdenticalKeySets: [first, second].every((server) => sum(server.keyCountByDatabase.values()) === keys),
   };
 }
 
@@ -140,7 +144,7 @@ export async function removeDuplicatesInUnownedSlots(
       remaining.push(server);
       continue;
     }
-    const shared = { keys: 0, different: 0 };
+    const shared = { total: 0, different: 0 };
     for await (const { db, keys } of scanKeys(server, signal)) {
       const candidates = keys.filter((key) => slots.has(keySlotOfBytes(key)));
       for (const other of sources)
@@ -156,7 +160,7 @@ export async function removeDuplicatesInUnownedSlots(
     );
     // `hasDifferentValues` would make the user choose. No need here: the right value is that of the slot's owner, which
     // clients saw.
-    overlaps.push({ what, hasDifferentValues: false, hasIdenticalKeySets: false });
+    overlaps.push({ message: what, hasDifferentValues: false, hasIdenticalKeySets: false });
   }
   return { from: remaining, overlaps };
 }

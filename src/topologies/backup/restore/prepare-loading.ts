@@ -16,20 +16,20 @@ import {
   sum,
   tryInDatabase,
 } from '../../nodes/keyspace';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import { allowsDebugCommand } from './load-snapshot';
 import type { LoadedBackupServer } from './loaded-server';
 import { createShardMemoryCheck, type RestorePlan } from './prepare-restore';
-import type { RestoreTarget, RestoreTargetMaster, RestoreWork } from './restore-target';
+import type { RestoreScope, RestoreTarget, RestoreTargetMaster } from './restore-target';
 
 /** A master that gets all keys of one temporary server, and no others. */
-export interface ShardSnapshotLoad {
+export interface ShardRdbLoad {
   readonly source: LoadedBackupServer;
   readonly master: RestoreTargetMaster;
 }
 
 /** Less data is copied about as fast, and without a full synchronization. In bytes of memory. */
-export const MIN_SNAPSHOT_LOAD_BYTES = 8 * 2 ** 20;
+export const MIN_RDB_LOAD_BYTES = 8 * 2 ** 20;
 
 /** A server that is loading answers its peers only after every 2 MB of the file. In ms. */
 const MIN_FAILURE_DETECTION_TIMEOUT_MS = 5000;
@@ -57,30 +57,31 @@ const REQUIRED_COMMANDS = [
  * @returns what each master loads, or for the log, why keys have to be copied
  * @throws Failure, Cancelled, NoRoute, NoReply
  */
-export async function planSnapshotLoading(
-  { monitor, to: target }: RestoreWork,
+export async function planRdbLoading(
+  { monitor, target }: RestoreScope,
   plan: RestorePlan,
   minBytes: number,
   signal: AbortSignal,
-): Promise<ShardSnapshotLoad[] | string> {
-  const sources = plan.from;
+): Promise<ShardRdbLoad[] | string> {
+  const sources = plan.sourceServers;
   const { topology } = target;
-  if (plan.keys === 0 || sum(sources.map(({ bytes }) => bytes)) < minBytes) return 'there is little data';
+  if (plan.keyCount === 0 || sum(sources.map(({ memoryBytes: bytes }) => bytes)) < minBytes)
+    return 'there is little data';
   if (topology.origin !== 'created') return 'its files belong to somebody else';
   if (plan.moduleData.kind !== 'flush') return 'modules keep data outside of keys';
-  const nodeObstacle = whyNodesPreventSnapshotLoading(topology.nodes);
+  const nodeObstacle = whyNodesPreventRdbLoading(topology.nodes);
   if (nodeObstacle) return nodeObstacle;
 
-  const loads: ShardSnapshotLoad[] = [];
-  for (const source of sources.filter(({ keys }) => keys.size > 0)) {
+  const loads: ShardRdbLoad[] = [];
+  for (const source of sources.filter(({ keyCountByDatabase: keys }) => keys.size > 0)) {
     const master = await findSoleOwner(source, target, signal);
     if (!master || loads.some((load) => load.master === master)) return 'keys have to be redistributed';
     loads.push({ source, master });
   }
-  const obstacles = await settleAll(
+  const obstacles = await awaitAllThenThrow(
     loads.map(async (load) => {
-      const reasons = await settleAll([
-        whyMasterCannotLoadSnapshot(monitor, load.master),
+      const reasons = await awaitAllThenThrow([
+        whyMasterCannotLoadRdb(monitor, load.master),
         whyMemoryOrDiskIsShort(monitor, plan, load, loads, signal),
       ]);
       return reasons.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
@@ -89,17 +90,17 @@ export async function planSnapshotLoading(
   return obstacles.flat()[0] ?? loads;
 }
 
-export function whyNodesPreventSnapshotLoading(nodes: readonly NodeSnapshot[]): string | undefined {
+export function whyNodesPreventRdbLoading(nodes: readonly NodeSnapshot[]): string | undefined {
   const versions = new Set<string>();
-  for (const { name, answer } of nodes) {
-    if (answer.kind === 'sentinel') {
-      if (answer.views.some(({ downAfterMs }) => downAfterMs < MIN_FAILURE_DETECTION_TIMEOUT_MS))
+  for (const { name, pollResult } of nodes) {
+    if (pollResult.kind === 'sentinel') {
+      if (pollResult.masterViews.some(({ downAfterMs }) => downAfterMs < MIN_FAILURE_DETECTION_TIMEOUT_MS))
         return `${name} could take a loading master for dead`;
       continue;
     }
-    if (answer.kind !== 'data') return `${name} does not respond`;
-    const { replication, server } = answer;
-    if (replication.role === 'replica' && (replication.link !== 'up' || replication.replicas?.length))
+    if (pollResult.kind !== 'data') return `${name} does not respond`;
+    const { replication, server } = pollResult;
+    if (replication.role === 'replica' && (replication.linkStatus !== 'up' || replication.replicas?.length))
       return `${name} is disconnected, or has replicas of its own`;
     versions.add(`${server.product} ${server.version}`);
   }
@@ -121,7 +122,7 @@ async function findSoleOwner(
   return [...owners][0];
 }
 
-export async function whyMasterCannotLoadSnapshot(
+export async function whyMasterCannotLoadRdb(
   monitor: RedisServerAccess,
   master: RestoreTargetMaster,
 ): Promise<string | undefined> {
@@ -177,16 +178,18 @@ const SPARE_FACTOR = 1.5;
 async function whyMemoryOrDiskIsShort(
   monitor: EngineAccess,
   plan: RestorePlan,
-  { source, master }: ShardSnapshotLoad,
-  allLoads: readonly ShardSnapshotLoad[],
+  { source, master }: ShardRdbLoad,
+  allLoads: readonly ShardRdbLoad[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();
   const findMemoryProblem = await createShardMemoryCheck(engine, plan, master);
-  if (findMemoryProblem(source.bytes * SPARE_FACTOR)) return 'memory is short';
+  if (findMemoryProblem(source.memoryBytes * SPARE_FACTOR)) return 'memory is short';
   // All nodes and temporary servers may share one disk.
   const neededBytes = sum(
-    allLoads.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length))),
+    allLoads.map(
+      (load) => load.source.memoryBytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length)),
+    ),
   );
   const containers = [master.node, ...master.replicas].map(requireContainer);
   for (const id of new Map(containers.map(({ machine, id }) => [machine, id])).values()) {

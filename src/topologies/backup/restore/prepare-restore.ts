@@ -17,14 +17,14 @@ import type { LoadedBackupServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
 import type { LoadedModule } from './modules';
 import { assertKeysReadable } from './restore-keys';
-import type { RestoreTarget, RestoreTargetMaster, RestoreWork } from './restore-target';
+import type { RestoreScope, RestoreTarget, RestoreTargetMaster } from './restore-target';
 import { dropUnrestorableCompactionRules } from './time-series';
 
 /** What a restore puts into its target, and what it cannot carry over. */
 export interface RestorePlan {
-  readonly from: readonly LoadedBackupServer[];
-  readonly keys: number;
-  readonly libraries: FunctionLibraries;
+  readonly sourceServers: readonly LoadedBackupServer[];
+  readonly keyCount: number;
+  readonly functionLibraries: FunctionLibraries;
   readonly moduleData: ModuleDataPlan;
   /** The data that cannot be carried over, in whole sentences. */
   readonly losses: readonly Text[];
@@ -34,26 +34,26 @@ export interface RestorePlan {
 
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
 export async function prepareRestore(
-  restore: RestoreWork,
+  restore: RestoreScope,
   sources: readonly LoadedBackupServer[],
   modules: readonly LoadedModule[],
   shards: readonly BackupShard[],
 ): Promise<RestorePlan> {
-  await assertDatabasesExist(sources, restore.to);
+  await assertDatabasesExist(sources, restore.target);
   for (const server of sources) await assertKeysReadable(server, restore.operation.signal);
   const functions = await planFunctions(sources);
   const moduleData = await planModuleData(restore, sources, modules);
   const ruleLosses = await dropUnrestorableCompactionRules(restore, sources, modules);
   return {
-    from: sources,
-    keys: sum(sources.map(({ keys }) => sum(keys.values()))),
-    libraries: functions.libraries,
+    sourceServers: sources,
+    keyCount: sum(sources.map(({ keyCountByDatabase: keys }) => sum(keys.values()))),
+    functionLibraries: functions.libraries,
     moduleData: moduleData.plan,
     savedMaxMemory: shards.some(({ limit }) => limit === undefined)
       ? undefined
       : Math.min(...shards.map(({ limit = 0 }) => limit)),
     losses: [
-      ...sources.flatMap(({ losses }) => losses),
+      ...sources.flatMap(({ aofReplayLosses: losses }) => losses),
       ...functions.losses,
       ...moduleData.losses,
       ...ruleLosses,
@@ -66,7 +66,7 @@ async function assertDatabasesExist(
   sources: readonly LoadedBackupServer[],
   { masters }: RestoreTarget,
 ): Promise<void> {
-  const highestDb = Math.max(0, ...sources.flatMap(({ keys }) => [...keys.keys()]));
+  const highestDb = Math.max(0, ...sources.flatMap(({ keyCountByDatabase: keys }) => [...keys.keys()]));
   if (highestDb === 0) return;
   for (const master of masters) {
     const [reply] = await tryInDatabase(master, 0, [['SELECT', String(highestDb)]]);
@@ -101,11 +101,11 @@ async function planFunctions(
 }
 
 /** A sentence for each shard that has too little memory for its share of the data. @throws Failure, Cancelled */
-export async function findRestoreMemoryProblems(restore: RestoreWork, plan: RestorePlan): Promise<Text[]> {
-  const { monitor, to: target } = restore;
-  const sources = plan.from;
+export async function findRestoreMemoryProblems(restore: RestoreScope, plan: RestorePlan): Promise<Text[]> {
+  const { monitor, target } = restore;
+  const sources = plan.sourceServers;
   const engine = await monitor.connect();
-  const dataBytes = sum(sources.map(({ bytes }) => bytes));
+  const dataBytes = sum(sources.map(({ memoryBytes: bytes }) => bytes));
   const shards = await Promise.all(
     target.masters.map(async (master) => ({
       master,
@@ -126,7 +126,7 @@ export async function findRestoreMemoryProblems(restore: RestoreWork, plan: Rest
  */
 export const isCacheWithSufficientLimit = (
   { savedMaxMemory }: RestorePlan,
-  { evictionPolicy, limit, evictedKeys }: ServerMemory,
+  { evictionPolicy, maxmemoryBytes: limit, evictedKeys }: ServerMemory,
 ): boolean =>
   evictionPolicy !== 'noeviction' &&
   (savedMaxMemory === undefined ? evictedKeys > 0 : savedMaxMemory > 0 && limit >= savedMaxMemory);
@@ -141,7 +141,7 @@ export async function createShardMemoryCheck(
   master: RestoreTargetMaster,
 ): Promise<(bytes: number) => Text | undefined> {
   const memory = await readServerMemory(master.connection);
-  const memoryAfterFlush = { ...memory, used: Math.max(0, memory.used - memory.data) };
+  const memoryAfterFlush = { ...memory, usedBytes: Math.max(0, memory.usedBytes - memory.data) };
   const containers = await Promise.all(
     [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
       name,
@@ -149,7 +149,7 @@ export async function createShardMemoryCheck(
     })),
   );
   return (bytes) =>
-    (bytes <= memory.limit && isCacheWithSufficientLimit(plan, memory)
+    (bytes <= memory.maxmemoryBytes && isCacheWithSufficientLimit(plan, memory)
       ? undefined
       : describeMemoryShortage(master.name, memoryAfterFlush, bytes)) ??
     containers.flatMap(
@@ -159,7 +159,7 @@ export async function createShardMemoryCheck(
 
 /** Measures every key: with hash tags or a few large values, a master's number of slots says little. */
 async function measureMemoryByMaster(
-  { to: target, operation }: RestoreWork,
+  { target, operation }: RestoreScope,
   sources: readonly LoadedBackupServer[],
 ): Promise<Map<RestoreTargetMaster, number>> {
   const usage = new Map<RestoreTargetMaster, number>();

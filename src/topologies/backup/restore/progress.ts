@@ -16,7 +16,7 @@ export function createProgressCounter(
     count += amount;
     if (performance.now() - reportedAt < PROGRESS_INTERVAL_MS) return;
     reportedAt = performance.now();
-    operation.step(describe(count));
+    operation.reportStep(describe(count));
   };
 }
 

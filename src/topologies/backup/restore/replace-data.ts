@@ -21,12 +21,12 @@ import {
   type ServerMemory,
 } from '../../nodes/memory-limits';
 import { readMemoryAfterEviction, readServerMemory } from '../../nodes/read-memory';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import { findDataMasters } from '../data-masters';
 import { compareRestoredKeys, countKeysByDatabase, type KeyDifferenceCounts } from './compare-keys';
 import {
   type LoadedShard,
-  loadStagedSnapshot,
+  loadStagedRdb,
   noLongerMasterFailure,
   REPLICA_SYNC_TIMEOUT_MS,
   unconfirmedReplicasRemark,
@@ -35,14 +35,14 @@ import { emptyMasterForRestore } from './module-data';
 import { isCacheWithSufficientLimit, type RestorePlan } from './prepare-restore';
 import { createProgressCounter } from './progress';
 import { copyKeysToMasters } from './restore-keys';
-import type { RestoreTargetMaster, RestoreWork } from './restore-target';
+import type { RestoreScope, RestoreTargetMaster } from './restore-target';
 import type { StagedShard } from './stage-snapshots';
 
 export interface ReplaceDataResult {
   /** The number of keys that have arrived, as counted on the masters. */
-  readonly keys: number;
+  readonly keyCount: number;
   /** The number of keys that expired while they were copied. */
-  readonly expired: number;
+  readonly expiredCount: number;
   /** Whether everything in the backup was found in the target, so that the previous data can be given up. */
   readonly isComplete: boolean;
   /** Remarks on data that was lost, differs or could not be checked, in whole sentences. */
@@ -56,7 +56,7 @@ interface MasterBaseline {
 }
 
 /** The context of the steps that fill the target. */
-interface ReplacementWork extends RestoreWork {
+interface ReplacementScope extends RestoreScope {
   readonly plan: RestorePlan;
   readonly baselines: readonly MasterBaseline[];
 }
@@ -68,19 +68,19 @@ interface ReplacementWork extends RestoreWork {
  * @throws Failure, Cancelled; LossNotAcceptedFailure if memory ran out after all
  */
 export async function replaceTopologyData(
-  restore: RestoreWork,
+  restore: RestoreScope,
   plan: RestorePlan,
   stagedShards: readonly StagedShard[] = [],
 ): Promise<ReplaceDataResult> {
-  const { to: target, operation } = restore;
+  const { target, operation } = restore;
   const { moduleData } = plan;
   const baselines = await Promise.all(
     target.masters.map(async (master) => ({ master, infoBefore: await queryInfo(master, 'all') })),
   );
   const replacement = { ...restore, plan, baselines };
-  operation.step(text('Deleting the current data'));
+  operation.reportStep(text('Deleting the current data'));
   await operation.assertLockHeld?.();
-  await settleAll(target.masters.map((master) => emptyMasterForRestore(restore, master, moduleData)));
+  await awaitAllThenThrow(target.masters.map((master) => emptyMasterForRestore(restore, master, moduleData)));
   // Only now: until its flush, a full cache evicts keys of the previous data.
   const memoryAfterFlush = await Promise.all(
     target.masters.map(async (master) => ({ master, before: await readServerMemory(master.connection) })),
@@ -118,15 +118,15 @@ export async function replaceTopologyData(
   if (moduleData.kind === 'keep')
     remarks.push(text('Search indexes and other module data outside of keys were left as they were.'));
   const targetCounts = await countKeysByDatabase(target);
-  const keys = Math.min(plan.keys - missing, sum(targetCounts.values()) - extra);
+  const keys = Math.min(plan.keyCount - missing, sum(targetCounts.values()) - extra);
   // Restoring an empty backup is a way to reset a topology, but importing an empty dump.rdb is probably a mistake.
   // `savedMaxMemory` tells them apart, since only our backups record maxmemory.
   const isEmptyImport = keys <= 0 && plan.savedMaxMemory === undefined;
   const isComplete =
     plan.losses.length + shortageLosses.length + different === 0 && !hasExcessiveEvictions && !isEmptyImport;
   return {
-    keys,
-    expired: Math.max(0, plan.keys - Math.max(missing, evictedKeyCount) - keys),
+    keyCount: keys,
+    expiredCount: Math.max(0, plan.keyCount - Math.max(missing, evictedKeyCount) - keys),
     isComplete,
     remarks,
   };
@@ -141,48 +141,50 @@ interface DataTransferResult {
   readonly differences: KeyDifferenceCounts;
 }
 
-async function copyKeys(work: ReplacementWork): Promise<DataTransferResult> {
-  const { plan, to: target, operation, baselines } = work;
+async function copyKeys(scope: ReplacementScope): Promise<DataTransferResult> {
+  const { plan, target, operation, baselines } = scope;
   await operation.assertLockHeld?.();
-  await settleAll(target.masters.map((master) => restoreFunctions(master, plan.libraries)));
+  await awaitAllThenThrow(target.masters.map((master) => restoreFunctions(master, plan.functionLibraries)));
   const onCopied = createProgressCounter(operation, (count) =>
-    text('Restoring keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
+    text('Restoring keys: {0} of {1}', formatCount(count), formatCount(plan.keyCount)),
   );
-  const copyResults = await settleAll(plan.from.map((server) => copyKeysToMasters(work, server, onCopied)));
+  const copyResults = await awaitAllThenThrow(
+    plan.sourceServers.map((server) => copyKeysToMasters(scope, server, onCopied)),
+  );
   const rejected = sum(copyResults.map((one) => one.rejectedKeyCount));
-  const protectionRemarks = copyResults.flatMap((one) => one.protectionRemark ?? []).slice(0, 1);
-  const lagRemarks = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
-  const differences = await verifyData(work, async () => {
+  const protectionRemarks = copyResults.flatMap((one) => one.evictionProtectionRemark ?? []).slice(0, 1);
+  const lagRemarks = (await awaitAllThenThrow(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
+  const differences = await verifyData(scope, async () => {
     // RESTORE verifies the checksum of each value. Only a comparison shows what a module makes of its value.
     const targetCounts = await countKeysByDatabase(target);
     return (
       copyResults.every((one) => one.rejectedKeyCount === 0 && !one.hasModuleValues) &&
-      sum(targetCounts.values()) === sum(copyResults.map((one) => one.keys)) &&
-      sum(targetCounts.values()) === plan.keys
+      sum(targetCounts.values()) === sum(copyResults.map((one) => one.sentKeyCount)) &&
+      sum(targetCounts.values()) === plan.keyCount
     );
   });
   return { rejectedKeyCount: rejected, remarks: [...lagRemarks, ...protectionRemarks], differences };
 }
 
 async function loadSnapshots(
-  work: ReplacementWork,
+  scope: ReplacementScope,
   staged: readonly StagedShard[],
 ): Promise<DataTransferResult> {
-  const { plan, operation, baselines } = work;
-  const loadedShards = await settleAll(staged.map((shard) => loadStagedSnapshot(work, shard)));
+  const { plan, operation, baselines } = scope;
+  const loadedShards = await awaitAllThenThrow(staged.map((shard) => loadStagedRdb(scope, shard)));
   const loadedOn = (master: RestoreTargetMaster): LoadedShard | undefined =>
     loadedShards.find((one) => one.master === master);
   await operation.assertLockHeld?.();
-  const lagRemarks = await settleAll(
+  const lagRemarks = await awaitAllThenThrow(
     baselines.map(async (baseline) => {
       // A snapshot has only the functions of its own shard.
-      await restoreFunctions(baseline.master, plan.libraries);
+      await restoreFunctions(baseline.master, plan.functionLibraries);
       return waitForReplicas(baseline, loadedOn(baseline.master));
     }),
   );
   // A master has verified the checksum of its snapshot if it has counts.
   const hasAllData = async ({ master, infoBefore }: MasterBaseline): Promise<boolean> => {
-    const { counts } = loadedOn(master) ?? {};
+    const { keyCounts: counts } = loadedOn(master) ?? {};
     const { savedKeyCount } = staged.find((one) => one.master === master) ?? {};
     const info = await queryInfo(master);
     const keys = keyCountIn(info);
@@ -190,12 +192,12 @@ async function loadSnapshots(
     const expiredSince = Number(info.get('expired_keys')) - Number(infoBefore.get('expired_keys'));
     return (
       counts !== undefined &&
-      counts.keys + counts.expired === savedKeyCount &&
-      keys <= counts.keys &&
-      keys + expiredSince >= counts.keys
+      counts.keyCount + counts.expiredCount === savedKeyCount &&
+      keys <= counts.keyCount &&
+      keys + expiredSince >= counts.keyCount
     );
   };
-  const differences = await verifyData(work, async () =>
+  const differences = await verifyData(scope, async () =>
     (await Promise.all(baselines.map(hasAllData))).every(Boolean),
   );
   return { rejectedKeyCount: 0, remarks: lagRemarks.flat(), differences };
@@ -206,19 +208,19 @@ async function loadSnapshots(
  * @param hasAllData whether they have verified the checksums of all that they were sent, and have as many keys
  */
 async function verifyData(
-  work: ReplacementWork,
+  scope: ReplacementScope,
   hasAllData: () => Promise<boolean>,
 ): Promise<KeyDifferenceCounts> {
-  const { plan, to: target, operation } = work;
+  const { plan, target, operation } = scope;
   const onCompared = createProgressCounter(operation, (count) =>
-    text('Checking keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
+    text('Checking keys: {0} of {1}', formatCount(count), formatCount(plan.keyCount)),
   );
   onCompared(0);
   throwIfCancelled(operation.signal);
-  if ((await hasAllData()) && !(await haveOtherClientsWritten(work)))
+  if ((await hasAllData()) && !(await haveOtherClientsWritten(scope)))
     return { missing: 0, different: 0, extra: 0, unchecked: 0 };
-  operation.step(text('The checksums do not prove that the data is complete, so each key is compared'));
-  return compareRestoredKeys(plan.from, target, onCompared, operation.signal);
+  operation.reportStep(text('The checksums do not prove that the data is complete, so each key is compared'));
+  return compareRestoredKeys(plan.sourceServers, target, onCompared, operation.signal);
 }
 
 /** Waits until a master's replicas have received what was written. @returns a remark if some have not */
@@ -226,7 +228,7 @@ async function waitForReplicas(
   { master, infoBefore }: MasterBaseline,
   loadedShard?: LoadedShard,
 ): Promise<Text[]> {
-  const replicaCount = loadedShard?.replicas ?? Number(infoBefore.get('connected_slaves') ?? 0);
+  const replicaCount = loadedShard?.replicaCount ?? Number(infoBefore.get('connected_slaves') ?? 0);
   const awaitedCount = loadedShard?.syncedReplicaCount ?? replicaCount;
   const [reply] = await runInDatabase(master, 0, [
     ['WAIT', String(awaitedCount), String(REPLICA_SYNC_TIMEOUT_MS)],
@@ -237,7 +239,7 @@ async function waitForReplicas(
 }
 
 /** After a failover, the data that was compared is about to be replaced by that of the new master. */
-async function assertSameMasters({ monitor, to: target }: RestoreWork): Promise<void> {
+async function assertSameMasters({ monitor, target }: RestoreScope): Promise<void> {
   const current = await findDataMasters(monitor, target.topology.id);
   const formerMaster = target.masters.find(({ node }) => !current.masters.some(({ id }) => id === node.id));
   if (formerMaster) throw noLongerMasterFailure(formerMaster.name);
@@ -268,7 +270,8 @@ async function findMemoryLosses(
   const shortageLosses =
     rejected > 0 ? [text('{0} keys were rejected for lack of memory.', formatCount(rejected))] : [];
   const evictionRemarks: Text[] = [];
-  const bytesPerKey = sum(plan.from.map(({ bytes }) => bytes)) / Math.max(1, plan.keys);
+  const bytesPerKey =
+    sum(plan.sourceServers.map(({ memoryBytes: bytes }) => bytes)) / Math.max(1, plan.keyCount);
   let evictedKeyCount = 0;
   let hasExcessiveEvictions = false;
   for (const { master, before } of memoryAfterFlush) {
@@ -277,25 +280,25 @@ async function findMemoryLosses(
     const report = describeEvictions(master.name, before, after);
     evictedKeyCount += count;
     hasExcessiveEvictions ||=
-      (count - 1) * bytesPerKey > OVERHEAD_BYTES + LAYOUT_TOLERANCE_RATIO * after.limit;
+      (count - 1) * bytesPerKey > OVERHEAD_BYTES + LAYOUT_TOLERANCE_RATIO * after.maxmemoryBytes;
     if (isCacheWithSufficientLimit(plan, before) && !describeOutOfMemory(master.name, after))
       evictionRemarks.push(...(report ? [report] : []));
     else if (report) shortageLosses.push(report);
-    else if (after.limit > 0 && after.used > after.limit)
+    else if (after.maxmemoryBytes > 0 && after.usedBytes > after.maxmemoryBytes)
       shortageLosses.push(text('With this data, {0} exceeds its maxmemory.', master.name));
   }
   return { shortageLosses, evictionRemarks, evictedKeyCount, hasExcessiveEvictions };
 }
 
 /** Keys that other clients have written are no reason to undo a restore: the same would happen to the previous data. */
-async function assertNoDifferences(work: ReplacementWork, differences: KeyDifferenceCounts): Promise<void> {
-  const { missing, different, extra, example } = differences;
+async function assertNoDifferences(scope: ReplacementScope, differences: KeyDifferenceCounts): Promise<void> {
+  const { missing, different, extra, exampleKey: example } = differences;
   if (missing + different + extra === 0) return;
-  const othersWrote = await haveOtherClientsWritten(work);
+  const othersWrote = await haveOtherClientsWritten(scope);
   if (othersWrote && missing === 0) return;
   const what =
     missing > 0
-      ? text('{0} of {1} keys are missing', formatCount(missing), formatCount(work.plan.keys))
+      ? text('{0} of {1} keys are missing', formatCount(missing), formatCount(scope.plan.keyCount))
       : text('{0} keys differ from the backup', formatCount(different + extra));
   throw new Failure(what, {
     why: example,
@@ -306,7 +309,7 @@ async function assertNoDifferences(work: ReplacementWork, differences: KeyDiffer
   });
 }
 
-const haveOtherClientsWritten = async ({ baselines }: ReplacementWork): Promise<boolean> =>
+const haveOtherClientsWritten = async ({ baselines }: ReplacementScope): Promise<boolean> =>
   (await Promise.all(baselines.map(hasWritesFromOtherClients))).includes(true);
 
 const RESTORE_COMMAND_PATTERN = /^(restore|flushall|unlink|bless(\|set)?|function\|.*)$/;
@@ -314,7 +317,7 @@ const RESTORE_COMMAND_PATTERN = /^(restore|flushall|unlink|bless(\|set)?|functio
 async function hasWritesFromOtherClients({ master, infoBefore }: MasterBaseline): Promise<boolean> {
   const earlierCounts = parseCommandCounts(infoBefore);
   const usedCommands = [...parseCommandCounts(await queryInfo(master, 'commandstats'))]
-    .filter(([name, { done }]) => done !== (earlierCounts.get(name)?.done ?? 0))
+    .filter(([name, { executed: done }]) => done !== (earlierCounts.get(name)?.executed ?? 0))
     .map(([name]) => name)
     .filter((name) => !RESTORE_COMMAND_PATTERN.test(name));
   const [commands] = await runInDatabase(master, 0, [['COMMAND', 'INFO', ...usedCommands]]);

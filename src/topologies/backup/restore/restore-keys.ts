@@ -15,7 +15,7 @@ import {
   sum,
   tryInDatabase,
 } from '../../nodes/keyspace';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import {
   copyKeepingEvictionProtection,
   hasEvictionProtectedKeys,
@@ -23,19 +23,19 @@ import {
   type SendBatch,
 } from './eviction-protection';
 import { BACKUP_SERVER_DATABASE_COUNT, type LoadedBackupServer } from './loaded-server';
-import type { RestoreWork } from './restore-target';
+import type { RestoreScope } from './restore-target';
 
 /** A batch ends with the value that reaches this size, and a larger value is read in pieces. That bounds our memory. */
 const BATCH_BYTES = 1024 * 1024;
 
 interface KeyCopyResult {
   /** How many were sent. */
-  readonly keys: number;
+  readonly sentKeyCount: number;
   readonly hasModuleValues: boolean;
   /** How many were rejected for lack of memory. */
   readonly rejectedKeyCount: number;
   /** A remark if keys have lost their protection from eviction. */
-  readonly protectionRemark: Text | undefined;
+  readonly evictionProtectionRemark: Text | undefined;
 }
 
 /**
@@ -45,7 +45,7 @@ interface KeyCopyResult {
  * @throws Failure naming the server that failed to return or accept them; LockLostFailure and Cancelled between two batches
  */
 export async function copyKeysToMasters(
-  { to: target, operation: { signal, assertLockHeld } }: RestoreWork,
+  { target, operation: { signal, assertLockHeld } }: RestoreScope,
   source: LoadedBackupServer,
   onCopied: (keys: number) => void,
 ): Promise<KeyCopyResult> {
@@ -56,7 +56,7 @@ export async function copyKeysToMasters(
   const needsProtection = await hasEvictionProtectedKeys(source.connection);
   /** @returns the number of commands that were rejected for lack of memory */
   const write = async ({ name, connection }: ConnectedServer, batch: DumpedKeyBatch): Promise<number> => {
-    const errors = await connection.pipe(
+    const errors = await connection.pipeEncodedCommands(
       encodeRestoreCommands(source, batch),
       batch.count + 1,
       BULK_TIMEOUT_MS,
@@ -73,7 +73,7 @@ export async function copyKeysToMasters(
     const sendToSource: SendBatch = (commands) => tryInDatabase(source, batch.db, commands);
     // Other sources may be piping keys through the same connection.
     const sendToTarget: SendBatch = (commands) =>
-      master.connection.pipe(
+      master.connection.pipeEncodedCommands(
         [encodeCommands([['SELECT', String(batch.db)], ...commands])],
         commands.length + 1,
         BULK_TIMEOUT_MS,
@@ -90,7 +90,7 @@ export async function copyKeysToMasters(
   await forEachWithReadAhead(readAllBatches(source, signal), async (batch) => {
     await assertLockHeld?.();
     rejected += sum(
-      await settleAll(
+      await awaitAllThenThrow(
         batch.groupBy(target.masterOfKey).map(([master, ownedKeys]) => copy(master, ownedKeys)),
       ),
     );
@@ -98,7 +98,12 @@ export async function copyKeysToMasters(
     hasModuleValues ||= batch.hasModuleValues();
     onCopied(batch.count);
   });
-  return { keys, hasModuleValues, rejectedKeyCount: rejected, protectionRemark };
+  return {
+    sentKeyCount: keys,
+    hasModuleValues,
+    rejectedKeyCount: rejected,
+    evictionProtectionRemark: protectionRemark,
+  };
 }
 
 /** Reads the first batch, to know that reading works before anything is deleted. @throws Failure, Cancelled */
@@ -155,7 +160,7 @@ export const encodeRestoreCommands = (
   );
 
 /** A database without keys, in which large DUMPs are parked to be read in pieces. */
-const scratchDatabaseOf = ({ keys }: LoadedBackupServer): number | undefined =>
+const scratchDatabaseOf = ({ keyCountByDatabase: keys }: LoadedBackupServer): number | undefined =>
   Array.from({ length: BACKUP_SERVER_DATABASE_COUNT }, (_, db) => db).find((db) => !keys.has(db));
 
 /** Reads a parked DUMP, and deletes it. */

@@ -11,8 +11,8 @@ import type { RedisServerAccess } from '../../../core/monitor/monitor-interfaces
 import { NodeConnection } from '../../../core/redis/connection';
 import { type ConnectedServer, runInDatabase } from '../../nodes/keyspace';
 import { serverTargetOf } from '../../nodes/node-handle';
-import type { Work } from '../../nodes/task';
-import { settleAll } from '../../nodes/wait';
+import type { OperationScope } from '../../nodes/operation-scope';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import type { TopologyWithMasters } from '../data-masters';
 
 export interface RestoreTargetMaster extends ConnectedServer {
@@ -33,8 +33,8 @@ export interface RestoreTarget {
 }
 
 /** The context that every step of a restore works with. */
-export interface RestoreWork extends Work {
-  readonly to: RestoreTarget;
+export interface RestoreScope extends OperationScope {
+  readonly target: RestoreTarget;
 }
 
 /**
@@ -50,8 +50,8 @@ export function openRestoreTarget(
   let loginOverride: Login | undefined;
   const connect = (node: NodeSnapshot): NodeConnection => {
     const target = serverTargetOf(monitor, node);
-    const login = async (): Promise<Login | undefined> => loginOverride ?? target.login?.();
-    return new NodeConnection({ ...target, clientName, login });
+    const login = async (): Promise<Login | undefined> => loginOverride ?? target.readLogin?.();
+    return new NodeConnection({ ...target, clientName, readLogin: login });
   };
   const [first, ...others] = nodes.map((node): RestoreTargetMaster => {
     const replicas = topology.nodes.filter((one) => masterOf(one, topology)?.id === node.id);
@@ -64,13 +64,13 @@ export function openRestoreTarget(
   };
   const logIn: RestoreTarget['logIn'] = async (login) => {
     loginOverride = login;
-    await settleAll(
+    await awaitAllThenThrow(
       masters.map((master) => runInDatabase(master, 0, [['AUTH', login.user, login.password]])),
     );
   };
   const target = { topology, masters, logIn, connect, close };
   if (topology.shape !== 'cluster') return { ...target, masterOfKey: () => first };
-  const { owner, unservedCount } = slotOwners(topology);
+  const { ownerIdBySlot: owner, unservedCount } = slotOwners(topology);
   if (unservedCount > 0)
     throw new Failure(
       text('{0} slots of {1} are unassigned, so their keys cannot be restored', unservedCount, topology.name),

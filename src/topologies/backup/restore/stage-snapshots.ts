@@ -6,23 +6,19 @@ import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
 import type { EngineAccess } from '../../../core/monitor/monitor-interfaces';
-import {
-  type DumpFileLocation,
-  readDumpFileLocation,
-  waitForSnapshot,
-} from '../../data-files/consistent-save';
+import { type DumpFileLocation, readDumpFileLocation, waitForBgsave } from '../../data-files/consistent-save';
 import { queryConfigValue, runInDatabase } from '../../nodes/keyspace';
 import { readServerMemory } from '../../nodes/read-memory';
 import { isExpectedError } from '../../nodes/server-errors';
-import { settleAll } from '../../nodes/wait';
+import { awaitAllThenThrow } from '../../nodes/wait';
 import { DUMP_FILE } from '../backup-layout';
-import type { StagedSnapshot } from './load-snapshot';
-import { LOADED_SNAPSHOT_PATH } from './loaded-server';
-import { planSnapshotLoading, type ShardSnapshotLoad } from './prepare-loading';
+import type { StagedRdb } from './load-snapshot';
+import { LOADED_RDB_PATH } from './loaded-server';
+import { planRdbLoading, type ShardRdbLoad } from './prepare-loading';
 import type { RestorePlan } from './prepare-restore';
-import type { RestoreWork } from './restore-target';
+import type { RestoreScope } from './restore-target';
 
-export interface StagedShard extends StagedSnapshot {
+export interface StagedShard extends StagedRdb {
   readonly savedKeyCount: number;
 }
 
@@ -40,8 +36,8 @@ export type PendingStagedShards = Promise<readonly StagedShard[]>;
  * to back up the current data, so that clients are locked out no longer for it. Changes no data.
  * @throws what `action` throws; Failure, Cancelled
  */
-export async function withStagedSnapshots<T>(
-  restore: RestoreWork,
+export async function withStagedRdbs<T>(
+  restore: RestoreScope,
   plan: RestorePlan,
   minBytes: number,
   action: (stagedShards: PendingStagedShards) => Promise<T>,
@@ -54,37 +50,39 @@ export async function withStagedSnapshots<T>(
     abortController.abort();
     for (const { file } of shards.splice(0)) file.release();
   };
-  const fallbackMessage = `${restore.to.topology.name}: copying keys instead of loading snapshots`;
+  const fallbackMessage = `${restore.target.topology.name}: copying keys instead of loading snapshots`;
   const fallBackToCopying = async (error: unknown): Promise<[]> => {
     throwIfCancelled(signal);
     release();
     if (!isExpectedError(error) || error instanceof LockLostFailure) throw error;
     monitor.log.warn(`${fallbackMessage}: ${errorMessage(error)}`);
     // This also fails the restore, before anything is deleted, if a temporary server was the cause.
-    await settleAll(
-      plan.from.map((source) => runInDatabase(source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']])),
+    await awaitAllThenThrow(
+      plan.sourceServers.map((source) =>
+        runInDatabase(source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']]),
+      ),
     );
     return [];
   };
   const prepare = async (): Promise<PreparedLoad[]> => {
-    const loads = await planSnapshotLoading(restore, plan, minBytes, signal);
+    const loads = await planRdbLoading(restore, plan, minBytes, signal);
     if (typeof loads === 'string') {
       monitor.log.info(`${fallbackMessage}: ${loads}`);
       return [];
     }
-    operation.step(text('Sending snapshots to the masters'));
+    operation.reportStep(text('Sending snapshots to the masters'));
     await operation.assertLockHeld?.();
-    return settleAll(loads.map(prepareLoad));
+    return awaitAllThenThrow(loads.map(prepareLoad));
   };
   const loads = await prepare().catch(fallBackToCopying);
-  const sending = settleAll(
+  const sending = awaitAllThenThrow(
     loads.map(async (load) => shards.push(await stageSnapshot(monitor, load, signal))),
   );
   const stagedShards = sending.then(() => shards, fallBackToCopying);
   const stagingFinished = Promise.allSettled([stagedShards]);
   try {
     const maySendDuringBackup = loads.every(
-      ({ currentDataBytes, source }) => currentDataBytes * BACKUP_TIME_FACTOR >= source.bytes,
+      ({ currentDataBytes, source }) => currentDataBytes * BACKUP_TIME_FACTOR >= source.memoryBytes,
     );
     if (!maySendDuringBackup) await stagedShards;
     return await action(stagedShards);
@@ -95,23 +93,23 @@ export async function withStagedSnapshots<T>(
   }
 }
 
-interface PreparedLoad extends ShardSnapshotLoad {
+interface PreparedLoad extends ShardRdbLoad {
   readonly dumpFile: DumpFileLocation;
   /** The value of rdbcompression for the snapshot. */
-  readonly compression: string;
+  readonly rdbCompression: string;
   /** The memory that the master's current data takes. */
   readonly currentDataBytes: number;
 }
 
 /** Reads all that sending needs to know, because the master refuses commands for a moment when a lockout begins. */
-async function prepareLoad(load: ShardSnapshotLoad): Promise<PreparedLoad> {
+async function prepareLoad(load: ShardRdbLoad): Promise<PreparedLoad> {
   const { source, master } = load;
-  const isCompressionWorthwhile = source.fileBytes * MIN_COMPRESSION_RATIO < source.bytes;
+  const isCompressionWorthwhile = source.fileBytes * MIN_COMPRESSION_RATIO < source.memoryBytes;
   return {
     ...load,
     dumpFile: await readDumpFileLocation(master),
     // Since Valkey 9.2, it may also be the name of a codec.
-    compression: (isCompressionWorthwhile && (await queryConfigValue(master, 'rdbcompression'))) || 'no',
+    rdbCompression: (isCompressionWorthwhile && (await queryConfigValue(master, 'rdbcompression'))) || 'no',
     currentDataBytes: (await readServerMemory(master.connection)).data,
   };
 }
@@ -125,7 +123,7 @@ async function stageSnapshot(
   load: PreparedLoad,
   signal: AbortSignal,
 ): Promise<StagedShard> {
-  const { source, master, dumpFile, compression } = load;
+  const { source, master, dumpFile, rdbCompression: compression } = load;
   const compresses = compression !== 'no';
   const [, , keyspace] = await runInDatabase(source, 0, [
     ['CONFIG', 'SET', 'rdbcompression', compression],
@@ -133,10 +131,10 @@ async function stageSnapshot(
     ['INFO', 'keyspace'],
   ]);
   const savedKeys = keyCountIn(parseInfo(String(keyspace)));
-  await waitForSnapshot(source, signal);
+  await waitForBgsave(source, signal);
   const engine = await monitor.connect();
   const container = requireContainer(master.node).id;
-  const savedFile = { container: source.containerId, path: LOADED_SNAPSHOT_PATH };
+  const savedFile = { container: source.containerId, path: LOADED_RDB_PATH };
   const file = await stageFileInContainer(
     engine,
     {

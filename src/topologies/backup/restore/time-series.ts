@@ -12,7 +12,7 @@ import {
   scanKeys,
 } from '../../nodes/keyspace';
 import type { LoadedModule } from './modules';
-import type { RestoreWork } from './restore-target';
+import type { RestoreScope } from './restore-target';
 
 const TIME_SERIES_MODULE = 'timeseries';
 export const TIME_SERIES_TYPE = 'TSDB-TYPE';
@@ -47,7 +47,7 @@ async function dumpIncludesCompactionRules(server: ConnectedServer): Promise<boo
  * @returns that loss, if there is one
  */
 export async function dropUnrestorableCompactionRules(
-  { to: target, operation }: RestoreWork,
+  { target, operation }: RestoreScope,
   sources: readonly ConnectedServer[],
   modules: readonly LoadedModule[],
 ): Promise<Text[]> {

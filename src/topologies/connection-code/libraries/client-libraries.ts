@@ -22,12 +22,12 @@ const PASS_CLIENT_ADVICE = text(
   'If a library takes a client, pass this instead, plus any options that it requires.',
 );
 
-export const IOREDIS = {
+export const IOREDIS_LIBRARY = {
   title: 'ioredis',
   libNamePattern: /^ioredis/i,
   tested: {
     version: '6.2',
-    fixedFailures: [
+    failuresWithTestedCode: [
       'silentEndpoint',
       'blocking',
       'subscription',
@@ -40,12 +40,12 @@ export const IOREDIS = {
     ],
   },
   name: 'connectionName',
-  blocking: { timeout: (waitSeconds) => `socketTimeout: ${(waitSeconds + 1) * 1000}` },
-  endpoint: {
+  blockingCommands: { timeout: (waitSeconds) => `socketTimeout: ${(waitSeconds + 1) * 1000}` },
+  endpointReconnectCode: {
     timeout: 'socketTimeout: 2000',
-    readOnly: "reconnectOnError: (error) => error.message.startsWith('READONLY') && 2",
+    readOnlyErrorOption: "reconnectOnError: (error) => error.message.startsWith('READONLY') && 2",
   },
-  subscription: {
+  resubscribeAdvice: {
     needsTimeout: true,
     how: text('Add this after creating the client that subscribes.'),
     line: 'setInterval(() => subscriber.ping().catch(console.error), 1000).unref();',
@@ -89,7 +89,7 @@ export const IOREDIS = {
       text: text('Define the script like this, and call client.myScript(key, …).'),
     },
   ],
-  script: "client.defineCommand('myScript', { numberOfKeys: 1, lua })",
+  runScriptCode: "client.defineCommand('myScript', { numberOfKeys: 1, lua })",
 } satisfies ClientLibrary;
 
 const pingSettings = (waitSeconds: number): string => {
@@ -97,12 +97,12 @@ const pingSettings = (waitSeconds: number): string => {
   return `${client}, socket: { ${socket} }`;
 };
 
-export const NODE_REDIS: ClientLibrary = {
+export const NODE_REDIS_LIBRARY: ClientLibrary = {
   title: 'node-redis',
   libNamePattern: /^node-redis/i,
   tested: {
     version: '6.4',
-    fixedFailures: [
+    failuresWithTestedCode: [
       'silentEndpoint',
       'blocking',
       'subscription',
@@ -113,14 +113,17 @@ export const NODE_REDIS: ClientLibrary = {
       'script',
       'exit',
     ],
-    survivedFailures: ['silentSentinel'],
+    failuresSurvivedByDefault: ['silentSentinel'],
   },
-  blocking: { timeout: pingSettings },
-  subscription: { needsTimeout: true, how: text('The client that subscribes needs only these options.') },
+  blockingCommands: { timeout: pingSettings },
+  resubscribeAdvice: {
+    needsTimeout: true,
+    how: text('The client that subscribes needs only these options.'),
+  },
   name: 'name',
-  endpoint: {
+  endpointReconnectCode: {
     timeout: pingSettings(0),
-    onReadOnly:
+    readOnlyHandlerCode:
       "if (error.message.startsWith('READONLY') && client.isReady) { client.destroy(); await client.connect(); }",
   },
   leaveOldMasterCode: { cluster: NODE_REDIS_CLUSTER_WATCHDOG_CODE },
@@ -149,7 +152,7 @@ export const NODE_REDIS: ClientLibrary = {
     sentinel: 'createSentinel({ name: masterName, sentinelRootNodes: sentinels })',
     cluster: 'createCluster({ rootNodes: nodes.map((socket) => ({ socket })) })',
   },
-  script: 'client.eval(lua, { keys, arguments: args })',
+  runScriptCode: 'client.eval(lua, { keys, arguments: args })',
   reconnect: "client.on('error', (error) => console.error(error))",
 };
 
@@ -171,12 +174,12 @@ const PYTHON_SUBSCRIPTION_CODE = `while True:
 
 const PYTHON_OPTION_PATTERN = /^(?:socket_timeout|retry_on_error)=/;
 
-export const REDIS_PY: ClientLibrary = {
+export const REDIS_PY_LIBRARY: ClientLibrary = {
   title: 'redis-py',
   libNamePattern: /^redis-py/i,
   tested: {
     version: '7.4',
-    fixedFailures: [
+    failuresWithTestedCode: [
       'silentEndpoint',
       'blocking',
       'subscription',
@@ -188,8 +191,8 @@ export const REDIS_PY: ClientLibrary = {
       'script',
     ],
   },
-  subscription: {
-    isForChannels: true,
+  resubscribeAdvice: {
+    isForPlainChannels: true,
     how: text(
       'Receive messages like this, in a thread of its own, instead of with listen() or run_in_thread().',
     ),
@@ -204,9 +207,12 @@ export const REDIS_PY: ClientLibrary = {
     },
   ],
   name: 'client_name',
-  endpoint: { timeout: 'socket_timeout=2', readOnly: 'retry_on_error=[redis.ReadOnlyError]' },
+  endpointReconnectCode: {
+    timeout: 'socket_timeout=2',
+    readOnlyErrorOption: 'retry_on_error=[redis.ReadOnlyError]',
+  },
   timeout: 'socket_timeout=2',
-  blocking: { timeout: (waitSeconds) => `socket_timeout=${waitSeconds + 1}` },
+  blockingCommands: { timeout: (waitSeconds) => `socket_timeout=${waitSeconds + 1}` },
   leaveOldMasterCode: {},
   indirectOptions: [
     // Version 7 accepts retry_on_error in a URL too, but splits its value into letters.
@@ -226,18 +232,18 @@ export const REDIS_PY: ClientLibrary = {
     sentinel: 'Sentinel(sentinels, socket_timeout=2).master_for(master_name)',
     cluster: 'RedisCluster(startup_nodes=nodes, socket_timeout=2)',
   },
-  script: 'my_script = client.register_script(lua)',
+  runScriptCode: 'my_script = client.register_script(lua)',
 };
 
 /** The client drops a silent connection after four times these timeouts. KeepAlive only sends pings. */
 const STACK_EXCHANGE_TIMEOUTS = 'SyncTimeout = 2000, AsyncTimeout = 2000';
 
-export const STACK_EXCHANGE: ClientLibrary = {
+export const STACK_EXCHANGE_LIBRARY: ClientLibrary = {
   title: 'StackExchange.Redis',
   libNamePattern: /^SE\.Redis/i,
   name: 'ClientName',
   timeout: STACK_EXCHANGE_TIMEOUTS,
-  endpoint: { timeout: STACK_EXCHANGE_TIMEOUTS, readOnly: 'ConfigCheckSeconds = 5' },
+  endpointReconnectCode: { timeout: STACK_EXCHANGE_TIMEOUTS, readOnlyErrorOption: 'ConfigCheckSeconds = 5' },
   leaveOldMasterCode: {
     sentinel: 'KeepAlive = 5, ConfigCheckSeconds = 5',
     cluster: 'KeepAlive = 5, ConfigCheckSeconds = 5',
@@ -246,7 +252,7 @@ export const STACK_EXCHANGE: ClientLibrary = {
     sentinel: 'ConnectionMultiplexer.Connect($"{sentinels},serviceName={masterName}")',
     cluster: 'ConnectionMultiplexer.Connect(string.Join(",", nodes))',
   },
-  script: 'db.ScriptEvaluate(lua, keys, args)',
+  runScriptCode: 'db.ScriptEvaluate(lua, keys, args)',
   reconnect: 'AbortOnConnectFail = false',
 };
 
@@ -268,18 +274,18 @@ const phpredisRecreateCode = (waitSeconds: number): string => `try {
   unset($redis);
 }`;
 
-export const PHPREDIS: ClientLibrary = {
+export const PHPREDIS_LIBRARY: ClientLibrary = {
   title: 'phpredis',
   // Predis introduces itself.
   libNamePattern: /^$/,
   extraPatterns: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
-  tested: { version: '5.3', fixedFailures: ['silentEndpoint', 'blocking', 'readOnly'] },
-  endpoint: {
+  tested: { version: '5.3', failuresWithTestedCode: ['silentEndpoint', 'blocking', 'readOnly'] },
+  endpointReconnectCode: {
     timeout: phpredisRecreateCode(0),
-    readOnly: phpredisRecreateCode(0),
+    readOnlyErrorOption: phpredisRecreateCode(0),
     reconnect: phpredisRecreateCode(0),
   },
-  blocking: { timeout: phpredisRecreateCode },
+  blockingCommands: { timeout: phpredisRecreateCode },
   placementRemarks: [
     {
       keyword: 'unset',
@@ -296,15 +302,15 @@ export const PHPREDIS: ClientLibrary = {
 const GLIDE_RECREATE_CODE =
   '{ const fresh = await GlideClient.createClient(config); client.close(); client = fresh; }';
 
-export const GLIDE: ClientLibrary = {
+export const GLIDE_LIBRARY: ClientLibrary = {
   title: 'GLIDE',
   libNamePattern: /^GlideJS/i,
-  tested: { version: '2.5 for Node.js', fixedFailures: ['silentEndpoint', 'readOnly'] },
+  tested: { version: '2.5 for Node.js', failuresWithTestedCode: ['silentEndpoint', 'readOnly'] },
   name: 'clientName',
   keepsConnectionOnTimeout: true,
-  endpoint: {
-    onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE_CODE}`,
-    onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE_CODE}`,
+  endpointReconnectCode: {
+    timeoutHandlerCode: `if (error instanceof TimeoutError) ${GLIDE_RECREATE_CODE}`,
+    readOnlyHandlerCode: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE_CODE}`,
   },
   leaveOldMasterCode: {},
   followMasterCode: {},

@@ -15,10 +15,10 @@ export interface ClientAdviceStep {
   /** The cause. If there is no `how`, this also says what to do. */
   readonly why?: Text | undefined;
   /** What to do, and where the code goes. */
-  readonly how?: Text | undefined;
+  readonly instruction?: Text | undefined;
   readonly line?: string | undefined;
   /** The kind of failure, if the catalog may have code for it. */
-  readonly failure?: ClientFailureKind | undefined;
+  readonly failureKind?: ClientFailureKind | undefined;
   /** Whether a short report can leave this step out. */
   readonly isDetail?: boolean;
 }
@@ -37,14 +37,14 @@ export interface ClientCatalogEntry {
    */
   readonly extraPatterns?: { readonly name?: RegExp; readonly command?: RegExp };
   /**
-   * The tests in test/engine/drills/programs/catalog run the code for each of the `fixedFailures`. Reports mark all
+   * The tests in test/engine/drills/programs/catalog run the code for each of the `failuresWithTestedCode`. Reports mark all
    * other code as untested.
    */
   readonly tested?: {
     readonly version: string;
-    readonly fixedFailures: readonly ClientFailureKind[];
+    readonly failuresWithTestedCode: readonly ClientFailureKind[];
     /** Failures that it gets through with its default settings. */
-    readonly survivedFailures?: readonly ClientFailureKind[];
+    readonly failuresSurvivedByDefault?: readonly ClientFailureKind[];
   };
 }
 
@@ -64,19 +64,19 @@ export interface ClientLibrary extends ClientCatalogEntry {
   readonly defaultTimeoutOption?: string;
   /** Whether the timeout fails a command, but keeps its connection. */
   readonly keepsConnectionOnTimeout?: boolean;
-  readonly blocking?: {
+  readonly blockingCommands?: {
     /** The timeout for a client whose blocking commands wait this long. */
     readonly timeout?: (waitSeconds: number) => string;
     /** How long after a command's wait time the client gives up, if it has no such option. */
     readonly graceMs?: number;
     /** Code that makes a blocking command wait for one second, by command name. */
-    readonly shortWait?: Readonly<Record<string, string>>;
+    readonly oneSecondWaitCode?: Readonly<Record<string, string>>;
   };
   /** Makes a subscriber notice that its server has stopped answering, and subscribe again. */
-  readonly subscription?: {
+  readonly resubscribeAdvice?: {
     readonly how: Text;
     readonly line?: string;
-    /** Whether the subscriber also needs the timeout of `endpoint`. */
+    /** Whether the subscriber also needs the timeout of `endpointReconnectCode`. */
     readonly needsTimeout?: boolean;
     /**
      * Whether the library subscribes with the client that sends its commands, so that those commands show whether it
@@ -84,18 +84,18 @@ export interface ClientLibrary extends ClientCatalogEntry {
      */
     readonly sharesClient?: boolean;
     /** Set if the code subscribes to plain channels: patterns and shard channels have methods of their own. */
-    readonly isForChannels?: boolean;
+    readonly isForPlainChannels?: boolean;
   };
   /** Whether the library's runtime cannot set TCP_USER_TIMEOUT. */
   readonly lacksTcpTimeout?: boolean;
   /** Code that makes the client drop an old connection to an endpoint. */
-  readonly endpoint?: {
+  readonly endpointReconnectCode?: {
     /** The options for a connection that is silent, and for a connection that gets READONLY. */
     readonly timeout?: string;
-    readonly readOnly?: string;
+    readonly readOnlyErrorOption?: string;
     /** Code for the place where command errors are caught, if no option is enough. */
-    readonly onTimeout?: string;
-    readonly onReadOnly?: string;
+    readonly timeoutHandlerCode?: string;
+    readonly readOnlyHandlerCode?: string;
     /** Replaces the library's usual `reconnect`. */
     readonly reconnect?: string;
   };
@@ -118,7 +118,7 @@ export interface ClientLibrary extends ClientCatalogEntry {
   /** Creates a client that finds the current master. */
   readonly followMasterCode: CodeByShape;
   /** Calls a script on a server that may not have it. */
-  readonly script?: string;
+  readonly runScriptCode?: string;
   /** Code that keeps the client running when a connection breaks. It is absent if the client does so by default. */
   readonly reconnect?: string;
 }

@@ -19,5 +19,5 @@ export type ClientFailureKind = keyof typeof CLIENT_FAILURE_TITLES;
  * Whether the failure is that a program's commands, rather than a subscription, hang on a master that no longer
  * answers.
  */
-export const isSilentMasterFailure = (failure: ClientFailureKind | undefined): boolean =>
+export const isUnresponsiveMasterFailure = (failure: ClientFailureKind | undefined): boolean =>
   failure === 'blocking' || failure?.startsWith('silent') === true;

@@ -30,33 +30,40 @@ const SUBSCRIPTION_CODE = `for ctx.Err() == nil {
 
 const READ_TIMEOUT = 'ReadTimeout: 2 * time.Second';
 
-export const GO_REDIS = {
+export const GO_REDIS_LIBRARY = {
   title: 'go-redis',
   libNamePattern: /^go-redis/i,
   tested: {
     version: '9.24',
-    fixedFailures: ['blocking', 'subscription', 'silentCluster', 'fixedSentinel', 'fixedCluster', 'script'],
-    survivedFailures: ['silentEndpoint', 'readOnly', 'silentSentinel'],
+    failuresWithTestedCode: [
+      'blocking',
+      'subscription',
+      'silentCluster',
+      'fixedSentinel',
+      'fixedCluster',
+      'script',
+    ],
+    failuresSurvivedByDefault: ['silentEndpoint', 'readOnly', 'silentSentinel'],
   },
   name: 'ClientName',
   timeout: READ_TIMEOUT,
   defaultTimeoutOption: 'ReadTimeout',
-  blocking: {
+  blockingCommands: {
     graceMs: 10_000,
-    shortWait: {
+    oneSecondWaitCode: {
       XREAD: 'Block: time.Second',
       XREADGROUP: 'Block: time.Second',
       BLPOP: 'client.BLPop(ctx, time.Second, keys...)',
       BRPOP: 'client.BRPop(ctx, time.Second, keys...)',
     },
   },
-  subscription: {
-    isForChannels: true,
+  resubscribeAdvice: {
+    isForPlainChannels: true,
     how: text('Receive messages like this, instead of with Channel().'),
     line: SUBSCRIPTION_CODE,
   },
   // The client reconnects after READONLY by itself.
-  endpoint: { timeout: READ_TIMEOUT },
+  endpointReconnectCode: { timeout: READ_TIMEOUT },
   leaveOldMasterCode: { cluster: RELOAD_SLOTS_CODE },
   placementRemarks: [{ keyword: 'ReloadState', text: text('Add this after creating its client.') }],
   additionalCode: [
@@ -71,5 +78,5 @@ export const GO_REDIS = {
       'redis.NewFailoverClient(&redis.FailoverOptions{MasterName: masterName, SentinelAddrs: sentinels})',
     cluster: 'redis.NewClusterClient(&redis.ClusterOptions{Addrs: nodes})',
   },
-  script: 'redis.NewScript(lua).Run(ctx, client, keys, args...)',
+  runScriptCode: 'redis.NewScript(lua).Run(ctx, client, keys, args...)',
 } satisfies ClientLibrary;

@@ -3,22 +3,22 @@ import type { ClientLibrary } from './client-library';
 
 const SOCKET_TIMEOUT = '.socketTimeoutMillis(2000)';
 
-export const JEDIS = {
+export const JEDIS_LIBRARY = {
   title: 'Jedis',
   libNamePattern: /^jedis/i,
   tested: {
     version: '8.0',
-    fixedFailures: ['blocking', 'readOnly', 'fixedSentinel', 'fixedCluster', 'script'],
-    survivedFailures: ['silentEndpoint', 'silentSentinel', 'silentCluster'],
+    failuresWithTestedCode: ['blocking', 'readOnly', 'fixedSentinel', 'fixedCluster', 'script'],
+    failuresSurvivedByDefault: ['silentEndpoint', 'silentSentinel', 'silentCluster'],
   },
   name: 'clientName',
   timeout: SOCKET_TIMEOUT,
   defaultTimeoutOption: 'socketTimeoutMillis',
-  blocking: { timeout: (waitSeconds) => `.blockingSocketTimeoutMillis(${(waitSeconds + 2) * 1000})` },
-  endpoint: {
+  blockingCommands: { timeout: (waitSeconds) => `.blockingSocketTimeoutMillis(${(waitSeconds + 2) * 1000})` },
+  endpointReconnectCode: {
     timeout: SOCKET_TIMEOUT,
     // In a transaction, the program sees only EXECABORT.
-    onReadOnly: `if (error instanceof JedisDataException && error.getMessage().matches("(READONLY|EXECABORT) .*"))
+    readOnlyHandlerCode: `if (error instanceof JedisDataException && error.getMessage().matches("(READONLY|EXECABORT) .*"))
     redis.getPool().clear();`,
   },
   leaveOldMasterCode: {},
@@ -37,7 +37,7 @@ export const JEDIS = {
     sentinel: 'RedisSentinelClient.builder().masterName(masterName).sentinels(sentinels).build()',
     cluster: 'RedisClusterClient.builder().nodes(nodes).build()',
   },
-  script: 'client.eval(lua, keys, args)',
+  runScriptCode: 'client.eval(lua, keys, args)',
 } satisfies ClientLibrary;
 
 /** A topology refresh waits for every node for the timeout of the URI, so TimeoutOptions would not be enough. */
@@ -60,12 +60,12 @@ export const LETTUCE_ERROR_CONDITIONS = {
   readOnly: 'error instanceof RedisReadOnlyException || error.toString().contains("EXECABORT")',
 } as const;
 
-export const LETTUCE = {
+export const LETTUCE_LIBRARY = {
   title: 'Lettuce',
   libNamePattern: /^lettuce/i,
   tested: {
     version: '7.9',
-    fixedFailures: [
+    failuresWithTestedCode: [
       'silentEndpoint',
       'blocking',
       'readOnly',
@@ -79,11 +79,11 @@ export const LETTUCE = {
   name: 'RedisURI.clientName',
   timeout: uriTimeout(2),
   keepsConnectionOnTimeout: true,
-  blocking: { timeout: (waitSeconds) => uriTimeout(waitSeconds + 1) },
-  endpoint: {
+  blockingCommands: { timeout: (waitSeconds) => uriTimeout(waitSeconds + 1) },
+  endpointReconnectCode: {
     timeout: uriTimeout(2),
-    onTimeout: lettuceReconnectCode(LETTUCE_ERROR_CONDITIONS.timeout),
-    onReadOnly: lettuceReconnectCode(LETTUCE_ERROR_CONDITIONS.readOnly),
+    timeoutHandlerCode: lettuceReconnectCode(LETTUCE_ERROR_CONDITIONS.timeout),
+    readOnlyHandlerCode: lettuceReconnectCode(LETTUCE_ERROR_CONDITIONS.readOnly),
   },
   leaveOldMasterCode: {
     sentinel: 'MasterReplica.connect(client, StringCodec.UTF8, uri)',
@@ -109,7 +109,7 @@ export const LETTUCE = {
     sentinel: 'RedisURI.Builder.sentinel(host, port, masterName)',
     cluster: 'RedisClusterClient.create(uris)',
   },
-  script: 'commands.eval(lua, outputType, keys, args)',
+  runScriptCode: 'commands.eval(lua, outputType, keys, args)',
 } satisfies ClientLibrary;
 
 const PING_CONNECTIONS_CODE = '.setPingConnectionInterval(1000)';
@@ -130,18 +130,18 @@ const CLOSE_ON_READONLY_CODE = `config.setNettyHook(new DefaultNettyHook() {
     }
 });`;
 
-export const REDISSON = {
+export const REDISSON_LIBRARY = {
   title: 'Redisson',
   // Of the Java clients, only Redisson does not introduce itself.
   libNamePattern: /^(?:$|redisson)/i,
   extraPatterns: { name: /^(?:java|mvnw?|gradlew?)(?: |$)/, command: /redisson_/ },
   tested: {
     version: '4.8',
-    fixedFailures: ['silentEndpoint', 'readOnly', 'fixedSentinel', 'fixedCluster'],
-    survivedFailures: ['silentSentinel', 'silentCluster'],
+    failuresWithTestedCode: ['silentEndpoint', 'readOnly', 'fixedSentinel', 'fixedCluster'],
+    failuresSurvivedByDefault: ['silentSentinel', 'silentCluster'],
   },
   name: 'setClientName',
-  endpoint: { timeout: PING_CONNECTIONS_CODE, readOnly: CLOSE_ON_READONLY_CODE },
+  endpointReconnectCode: { timeout: PING_CONNECTIONS_CODE, readOnlyErrorOption: CLOSE_ON_READONLY_CODE },
   leaveOldMasterCode: {},
   placementRemarks: [
     { keyword: 'setPing', text: text('Add this to useSingleServer().') },

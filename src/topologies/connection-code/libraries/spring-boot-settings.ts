@@ -1,14 +1,14 @@
-import { LETTUCE } from './java-libraries';
+import { LETTUCE_LIBRARY } from './java-libraries';
 
 const SPRING_PROPERTIES_BY_CODE: Readonly<Record<string, readonly string[]>> = {
   // With any ReadFrom, Spring Data's StandaloneConnectionProvider calls MasterReplica.connect.
-  [LETTUCE.leaveOldMasterCode.sentinel]: ['lettuce.read-from=upstream'],
-  [LETTUCE.leaveOldMasterCode.cluster]: ['lettuce.cluster.refresh.period=5s'],
-  [LETTUCE.followMasterCode.sentinel]: [
+  [LETTUCE_LIBRARY.leaveOldMasterCode.sentinel]: ['lettuce.read-from=upstream'],
+  [LETTUCE_LIBRARY.leaveOldMasterCode.cluster]: ['lettuce.cluster.refresh.period=5s'],
+  [LETTUCE_LIBRARY.followMasterCode.sentinel]: [
     `sentinel.master=\${REDIS_SENTINEL_MASTER}`,
     `sentinel.nodes=\${REDIS_SENTINELS}`,
   ],
-  [LETTUCE.followMasterCode.cluster]: [`cluster.nodes=\${REDIS_CLUSTER_NODES}`],
+  [LETTUCE_LIBRARY.followMasterCode.cluster]: [`cluster.nodes=\${REDIS_CLUSTER_NODES}`],
 };
 
 /** The properties that have the effect of a line for Lettuce. */

@@ -53,8 +53,8 @@ export function chooseSupportedMigrationMethod(
 
 const keyByKeyBecause = (why: Text): MigrationMethodChoice => ({ method: 'keyByKey', why });
 
-const serverFactsOf = ({ answer }: NodeSnapshot): ServerFacts | undefined =>
-  answer.kind === 'data' ? answer.server : undefined;
+const serverFactsOf = ({ pollResult }: NodeSnapshot): ServerFacts | undefined =>
+  pollResult.kind === 'data' ? pollResult.server : undefined;
 
 /**
  * Slots opened at a time between one source and target: few enough that clients do not notice, enough to share the
@@ -68,7 +68,7 @@ const MAX_KEYS_PER_BATCH = 2000;
 /** A slot with the number of keys its owner counted. */
 export interface SlotWithKeyCount {
   readonly slot: number;
-  readonly keys: number;
+  readonly keyCount: number;
 }
 
 /** Groups slots into batches that are opened, emptied and closed together, with at least one slot each. */
@@ -81,12 +81,12 @@ export function slotBatchesOf(
   let keyCount = 0;
   for (const countedSlot of slots) {
     const lastBatch = batches.at(-1);
-    if (lastBatch && lastBatch.length < maxSlots && keyCount + countedSlot.keys <= maxKeys) {
+    if (lastBatch && lastBatch.length < maxSlots && keyCount + countedSlot.keyCount <= maxKeys) {
       lastBatch.push(countedSlot);
-      keyCount += countedSlot.keys;
+      keyCount += countedSlot.keyCount;
     } else {
       batches.push([countedSlot]);
-      keyCount = countedSlot.keys;
+      keyCount = countedSlot.keyCount;
     }
   }
   return batches;
@@ -97,14 +97,17 @@ export function slotBatchesOf(
  * slot has; `trial` is empty if no slot has keys.
  */
 export function splitOffTrialSlot(slots: readonly SlotWithKeyCount[]): {
-  trial: SlotWithKeyCount[];
-  rest: SlotWithKeyCount[];
+  trialBatch: SlotWithKeyCount[];
+  remainingSlots: SlotWithKeyCount[];
 } {
-  const slotsWithKeys = slots.filter(({ keys }) => keys > 0);
+  const slotsWithKeys = slots.filter(({ keyCount: keys }) => keys > 0);
   const trialSlot =
-    slotsWithKeys.find(({ keys }) => keys <= MAX_KEYS_PER_BATCH) ??
-    slotsWithKeys.sort((a, b) => a.keys - b.keys)[0];
-  return { trial: trialSlot ? [trialSlot] : [], rest: slots.filter((slot) => slot !== trialSlot) };
+    slotsWithKeys.find(({ keyCount: keys }) => keys <= MAX_KEYS_PER_BATCH) ??
+    slotsWithKeys.sort((a, b) => a.keyCount - b.keyCount)[0];
+  return {
+    trialBatch: trialSlot ? [trialSlot] : [],
+    remainingSlots: slots.filter((slot) => slot !== trialSlot),
+  };
 }
 
 /** Each atomic migration costs the source a fork. */
@@ -112,7 +115,7 @@ const MAX_KEYS_PER_ATOMIC_BATCH = 250_000;
 
 /** Groups slots into atomic migrations, beginning with a trial. */
 export function atomicBatchesOf(slots: readonly SlotWithKeyCount[]): SlotWithKeyCount[][] {
-  const { trial, rest } = splitOffTrialSlot(slots);
+  const { trialBatch: trial, remainingSlots: rest } = splitOffTrialSlot(slots);
   return [trial, ...slotBatchesOf(rest, rest.length, MAX_KEYS_PER_ATOMIC_BATCH)].filter(
     (batch) => batch.length > 0,
   );
@@ -139,7 +142,7 @@ const MAX_GROWTH_FACTOR = 1.25;
  * Finds out how many keys one MIGRATE call may move so that it keeps the source busy for about the target time. Adapts
  * to how long previous calls took.
  */
-export class MigrateCallSizer {
+export class MigrateKeyCountTuner {
   /** How long one call should keep the source busy, ms. */
   readonly targetCallDurationMs: number;
   /** Keys larger than this are moved alone, bytes. */
@@ -193,25 +196,25 @@ export interface MigrationPace {
   /** Connections for MIGRATE calls, each with one call at a time. */
   readonly connectionCount: number;
   /** Share of the budget that a call should take. Client commands that arrive meanwhile have to wait for it. */
-  readonly budgetShare: number;
+  readonly shareOfMaxCallTime: number;
   /** How long a connection pauses after a call, as a multiple of the call's duration. */
-  readonly pauseFactor: number;
+  readonly pauseToCallRatio: number;
 }
 
 /** For servers without other clients: as fast as possible. */
 export const FAST_MIGRATION_PACE: MigrationPace = {
   concurrentBatches: 8,
   connectionCount: 3,
-  budgetShare: 1 / 4,
-  pauseFactor: 0,
+  shareOfMaxCallTime: 1 / 4,
+  pauseToCallRatio: 0,
 };
 
 /** For servers with clients, which get a turn between any two calls. */
 export const GENTLE_MIGRATION_PACE: MigrationPace = {
   concurrentBatches: 2,
   connectionCount: 2,
-  budgetShare: 1 / 10,
-  pauseFactor: 0.5,
+  shareOfMaxCallTime: 1 / 10,
+  pauseToCallRatio: 0.5,
 };
 
 /** Commands per second from which a server's clients are worth slowing down for. */
@@ -219,7 +222,9 @@ const BUSY_OPS_PER_SECOND = 20;
 
 /** Chooses the pace for moving keys between some nodes by their load at the last answer. */
 export const chooseMigrationPace = (nodes: readonly NodeSnapshot[]): MigrationPace =>
-  nodes.some(({ answer }) => answer.kind === 'data' && answer.server.opsPerSecond >= BUSY_OPS_PER_SECOND)
+  nodes.some(
+    ({ pollResult }) => pollResult.kind === 'data' && pollResult.server.opsPerSecond >= BUSY_OPS_PER_SECOND,
+  )
     ? GENTLE_MIGRATION_PACE
     : FAST_MIGRATION_PACE;
 
@@ -243,12 +248,12 @@ export function classifyMigrateError(error: string | undefined): MigrateOutcome 
 }
 
 /** Parses Redis' CLUSTER MIGRATION STATUS (redis.io/commands/cluster-migration). */
-export function parseMigrationTasks(reply: unknown): AtomicMigrationJob[] {
+export function parseClusterMigrationStatus(reply: unknown): AtomicMigrationJob[] {
   return flatRepliesToMaps(reply).map((task) => ({
     name: task.get('id') ?? '',
     source: task.get('source') ?? '',
     target: task.get('dest') ?? '',
-    how: parseAtomicMigrationState(task.get('state'), task.get('last_error')),
+    status: parseAtomicMigrationState(task.get('state'), task.get('last_error')),
     isHandingOver: ['handoff', 'stream-eof'].includes(task.get('state') ?? ''),
   }));
 }

@@ -5,7 +5,7 @@ import type { SlotMove } from '../../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { type Shard, shardNodesOf, topologyStructure } from '../../../core/model/topology';
-import { slotMoveObstacle } from './moves';
+import { whySlotsCannotMove } from './moves';
 
 /** The activity has a size limit, and a badly fragmented migration would crowd out its other entries. */
 const MAX_RANGES = 1000;
@@ -20,7 +20,7 @@ export const fitInActivityEntry = (moves: readonly SlotMove[]): boolean =>
  */
 export function planMoveBack(snapshot: TopologySnapshot, completedMoves: readonly SlotMove[]): SlotMove[] {
   const movesOrObstacle =
-    slotMoveObstacle(snapshot) ?? reverseMoves(topologyStructure(snapshot).shards, completedMoves);
+    whySlotsCannotMove(snapshot) ?? reverseMoves(topologyStructure(snapshot).shards, completedMoves);
   if (Array.isArray(movesOrObstacle)) return movesOrObstacle;
   throw new Failure(text('Slots of {0} cannot be moved: {1}', snapshot.name, movesOrObstacle));
 }
@@ -28,7 +28,7 @@ export function planMoveBack(snapshot: TopologySnapshot, completedMoves: readonl
 /** The remaining part of interrupted moves, between the masters that their shards have now. @throws Failure */
 export function planRemainingMoves(snapshot: TopologySnapshot, moves: readonly SlotMove[]): SlotMove[] {
   const { shards } = topologyStructure(snapshot);
-  const obstacle = slotMoveObstacle(snapshot);
+  const obstacle = whySlotsCannotMove(snapshot);
   const cannotMoveFailure = (why: Text) =>
     new Failure(text('Slots of {0} cannot be moved: {1}', snapshot.name, why));
   if (obstacle) throw cannotMoveFailure(obstacle);

@@ -14,19 +14,19 @@ import { hostOf, observedRole, topologyStructure } from '../../../core/model/top
 import { groupBy } from '../../../core/model/util/collections';
 
 /** A number of slots to move between two masters, before the individual slots are chosen. */
-interface PlannedTransfer {
+interface SlotCountTransfer {
   readonly from: string;
   readonly to: string;
-  readonly count: number;
+  readonly slotCount: number;
 }
 
 /** Chooses the slots for each transfer. No slot is moved twice. */
 export function chooseSlotsForTransfers(
   masters: readonly MasterSlots[],
-  transfers: readonly PlannedTransfer[],
+  transfers: readonly SlotCountTransfer[],
 ): SlotMove[] {
   const slots = new Map<string, readonly SlotRange[]>(masters.map((h) => [h.id, h.slots]));
-  return transfers.flatMap(({ from, to, count }) => {
+  return transfers.flatMap(({ from, to, slotCount: count }) => {
     const target = slots.get(to) ?? [];
     const { taken, left } = takeSlots(slots.get(from) ?? [], count, target);
     if (taken.length === 0) return [];
@@ -41,17 +41,17 @@ export function chooseSlotsForTransfers(
  * there are masters.
  * @param slotDeltaById how many slots each master gains (negative: loses); adds up to 0
  */
-export function planSlotCountTransfers(slotDeltaById: ReadonlyMap<string, number>): PlannedTransfer[] {
+export function planSlotCountTransfers(slotDeltaById: ReadonlyMap<string, number>): SlotCountTransfer[] {
   const changes = [...slotDeltaById].map(([id, by]) => ({ id, by })).filter(({ by }) => by !== 0);
   const sources = changes.filter(({ by }) => by < 0).sort((a, b) => a.by - b.by);
   const targets = changes.filter(({ by }) => by > 0).sort((a, b) => b.by - a.by);
-  const transfers: PlannedTransfer[] = [];
+  const transfers: SlotCountTransfer[] = [];
   for (let sourceIndex = 0, targetIndex = 0; ;) {
     const source = sources[sourceIndex];
     const target = targets[targetIndex];
     if (!source || !target) return transfers;
     const count = Math.min(-source.by, target.by);
-    transfers.push({ from: source.id, to: target.id, count });
+    transfers.push({ from: source.id, to: target.id, slotCount: count });
     source.by += count;
     target.by -= count;
     if (source.by === 0) sourceIndex++;
@@ -87,10 +87,10 @@ export type SlotMovePlan =
   | {
       readonly kind: 'move';
       readonly moves: readonly SlotMove[];
-      readonly shares: readonly SlotCountChange[];
+      readonly slotCountChanges: readonly SlotCountChange[];
     }
   /** The slots are already distributed as requested. */
-  | { readonly kind: 'nothing'; readonly why: Text; readonly shares: readonly SlotCountChange[] }
+  | { readonly kind: 'nothing'; readonly why: Text; readonly slotCountChanges: readonly SlotCountChange[] }
   | { readonly kind: 'cannot'; readonly why: Text };
 
 export const impossibleMovePlan = (why: Text): SlotMovePlan => ({ kind: 'cannot', why });
@@ -115,8 +115,8 @@ export function toMovePlan(
     return { id, name, before, after };
   });
   return moves.length === 0
-    ? { kind: 'nothing', why: nothingReason, shares }
-    : { kind: 'move', moves, shares };
+    ? { kind: 'nothing', why: nothingReason, slotCountChanges: shares }
+    : { kind: 'move', moves, slotCountChanges: shares };
 }
 
 /**
@@ -127,7 +127,7 @@ export function describeSlotMovesProblem(
   snapshot: TopologySnapshot,
   moves: readonly SlotMove[],
 ): Text | undefined {
-  const obstacle = slotMoveObstacle(snapshot);
+  const obstacle = whySlotsCannotMove(snapshot);
   if (obstacle) return obstacle;
   if (moves.length === 0) return text('There are no slots to move.');
   const masters = new Map(slotsByMaster(snapshot).map((h) => [h.id, h]));
@@ -169,24 +169,25 @@ export function describeUnconfirmedMove(
 }
 
 /** Why no slots of a topology can be moved safely right now; undefined if they can. */
-export function slotMoveObstacle(snapshot: TopologySnapshot): Text | undefined {
+export function whySlotsCannotMove(snapshot: TopologySnapshot): Text | undefined {
   if (snapshot.shape !== 'cluster') return text('Only a cluster has slots.');
   if (snapshot.state !== 'complete') return text('The cluster is incomplete.');
   const owners = slotOwners(snapshot);
   if (owners.unservedCount > 0) {
     const unresponsiveOwner = snapshot.nodes.find(
-      (n) => n.answer.kind !== 'data' && isReportedOwner(n, snapshot),
+      (n) => n.pollResult.kind !== 'data' && isReportedOwner(n, snapshot),
     );
     return unresponsiveOwner
       ? text('{0} is not responding, but other nodes report that it owns slots.', unresponsiveOwner.name)
-      : text('Slots {0} are not served by any master.', formatSlots(owners.unserved));
+      : text('Slots {0} are not served by any master.', formatSlots(owners.unservedSlots));
   }
-  if (owners.disputed.length > 0)
-    return text('Nodes disagree about the owner of slots {0}', formatSlots(owners.disputed));
+  if (owners.disputedSlots.length > 0)
+    return text('Nodes disagree about the owner of slots {0}', formatSlots(owners.disputedSlots));
   const open = openSlots(snapshot);
   if (open.length > 0) return describeStillMigrating(open);
   const failingMaster = snapshot.nodes.find(
-    (n) => observedRole(n) === 'master' && n.answer.kind === 'data' && n.answer.cluster?.state === 'fail',
+    (n) =>
+      observedRole(n) === 'master' && n.pollResult.kind === 'data' && n.pollResult.cluster?.state === 'fail',
   );
   return failingMaster && text('{0} reports that the cluster is down', failingMaster.name);
 }
@@ -200,7 +201,7 @@ function isReportedOwner(node: NodeSnapshot, { nodes }: TopologySnapshot): boole
 
 const rangeSize = ([first, last]: SlotRange) => last - first + 1;
 
-interface RangeChoice {
+interface SlotRangeCandidate {
   readonly range: SlotRange;
   /** Whether its first or last slot is adjacent to one of the target's. */
   readonly adjacentEnd: 'first' | 'last' | undefined;
@@ -232,7 +233,7 @@ function chooseRange(
   ranges: readonly SlotRange[],
   neededCount: number,
   target: readonly SlotRange[],
-): RangeChoice {
+): SlotRangeCandidate {
   const adjacent = ranges
     .map((range) => ({ range, adjacentEnd: adjacentEndOf(range, target) }))
     .filter((piece) => piece.adjacentEnd !== undefined)
@@ -246,13 +247,16 @@ function chooseRange(
   return { range, adjacentEnd: undefined };
 }
 
-function adjacentEndOf([first, last]: SlotRange, target: readonly SlotRange[]): RangeChoice['adjacentEnd'] {
+function adjacentEndOf(
+  [first, last]: SlotRange,
+  target: readonly SlotRange[],
+): SlotRangeCandidate['adjacentEnd'] {
   if (target.some((r) => r[1] === first - 1)) return 'first';
   return target.some((r) => r[0] === last + 1) ? 'last' : undefined;
 }
 
 /** A master that takes part in a distribution of slots. */
-export interface SlotShare {
+export interface MasterSlotShare {
   readonly id: string;
   /** How many slots it has. */
   readonly slotCount: number;
@@ -269,13 +273,13 @@ export interface SlotShare {
  * @returns by id, the resulting number of slots
  */
 export function distributeSlotsByShare(
-  masters: readonly SlotShare[],
+  masters: readonly MasterSlotShare[],
   slotDelta: number,
 ): Map<string, number> {
   const counts = new Map(masters.map((p) => [p.id, p.slotCount]));
   const step = Math.sign(slotDelta);
   for (let remaining = Math.abs(slotDelta); remaining > 0; remaining--) {
-    let chosenMaster: SlotShare | undefined;
+    let chosenMaster: MasterSlotShare | undefined;
     let bestRatio = Number.POSITIVE_INFINITY;
     for (const master of masters) {
       const nextCount = (counts.get(master.id) ?? 0) + step;

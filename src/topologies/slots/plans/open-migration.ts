@@ -17,23 +17,23 @@ interface OpenSlotReport {
   /** Snapshot id. */
   readonly node: string;
   /** Snapshot id of the master that is now at the other end; undefined if no responding node knows it. */
-  readonly peer: string | undefined;
+  readonly peerNodeId: string | undefined;
   /** Cluster id of the other end, as reported by the master. */
-  readonly peerId: string;
+  readonly peerClusterId: string;
 }
 
 /** A slot whose migration started but did not finish, as reported by the nodes. */
 interface UnfinishedSlot {
   readonly slot: number;
   /** Snapshot id of the master that serves it: among those that claim it, the one with the highest config epoch. */
-  readonly owner: string | undefined;
-  readonly migrating: readonly OpenSlotReport[];
-  readonly importing: readonly OpenSlotReport[];
+  readonly ownerId: string | undefined;
+  readonly migratingReports: readonly OpenSlotReport[];
+  readonly importingReports: readonly OpenSlotReport[];
   /**
    * Snapshot ids of masters that do not report the slot as open although one of their replicas does. Valkey informs
    * replicas first, so an interruption in between leaves only them with the open slot (valkey#1664).
    */
-  readonly openOnlyOnReplicas: readonly string[];
+  readonly masterIdsOpenOnlyOnReplicas: readonly string[];
 }
 
 /** All slots that any node reports as open, in ascending order. Misses those known only to nodes that do not answer. */
@@ -41,13 +41,25 @@ export function findUnfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[
   const masters = mastersOf(snapshot);
   const endsBySlot = new Map<
     number,
-    { migrating: OpenSlotReport[]; importing: OpenSlotReport[]; openOnlyOnReplicas: string[] }
+    {
+      migratingReports: OpenSlotReport[];
+      importingReports: OpenSlotReport[];
+      masterIdsOpenOnlyOnReplicas: string[];
+    }
   >();
   const endsOf = (slot: number) =>
-    getOrCreate(endsBySlot, slot, () => ({ migrating: [], importing: [], openOnlyOnReplicas: [] }));
+    getOrCreate(endsBySlot, slot, () => ({
+      migratingReports: [],
+      importingReports: [],
+      masterIdsOpenOnlyOnReplicas: [],
+    }));
   for (const master of masters) {
     for (const { slot, kind, peerId } of clusterViewOf(master)?.open ?? [])
-      endsOf(slot)[kind].push({ node: master.id, peer: masterByClusterId(snapshot, peerId)?.id, peerId });
+      endsOf(slot)[`${kind}Reports`].push({
+        node: master.id,
+        peerNodeId: masterByClusterId(snapshot, peerId)?.id,
+        peerClusterId: peerId,
+      });
   }
   for (const replica of snapshot.nodes.filter((n) => observedRole(n) === 'replica')) {
     const master = masterOf(replica, snapshot);
@@ -55,11 +67,11 @@ export function findUnfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[
     if (!view) continue;
     const openOnMaster = new Set(view.open.map(({ slot }) => slot));
     for (const { slot } of clusterViewOf(replica)?.open ?? [])
-      if (!openOnMaster.has(slot)) endsOf(slot).openOnlyOnReplicas.push(master.id);
+      if (!openOnMaster.has(slot)) endsOf(slot).masterIdsOpenOnlyOnReplicas.push(master.id);
   }
   return [...endsBySlot]
     .sort(([a], [b]) => a - b)
-    .map(([slot, ends]) => ({ slot, owner: ownerOf(slot, masters)?.id, ...ends }));
+    .map(([slot, ends]) => ({ slot, ownerId: ownerOf(slot, masters)?.id, ...ends }));
 }
 
 /**
@@ -94,7 +106,7 @@ function successorOf(snapshot: TopologySnapshot, clusterId: string): string | un
   // Until the lost master returns, no node lists it as a replica of its successor, so the successor is found by the
   // shard that both were created for.
   const lostMaster = snapshot.nodes.find(
-    (n) => n.answer.kind !== 'data' && hadClusterId(snapshot, n, clusterId),
+    (n) => n.pollResult.kind !== 'data' && hadClusterId(snapshot, n, clusterId),
   );
   const successor = snapshot.nodes.find(
     (n) => lostMaster && n.shard === lostMaster.shard && n !== lostMaster && observedRole(n) === 'master',
@@ -125,11 +137,11 @@ export type SlotClosingPlan =
       readonly kind: 'settle';
       readonly slot: number;
       readonly owner: string;
-      readonly ends: readonly SlotEnd[];
+      readonly openEnds: readonly OpenSlotEnd[];
     }
   | { readonly kind: 'stuck'; readonly slot: number; readonly why: Text; readonly next: Text };
 
-interface SlotEnd {
+interface OpenSlotEnd {
   /** Snapshot id. */
   readonly node: string;
   readonly kind: 'migrating' | 'importing';
@@ -143,9 +155,15 @@ interface SlotEnd {
  * holds some of its keys.
  */
 export function planSlotClosing(snapshot: TopologySnapshot, openSlot: UnfinishedSlot): SlotClosingPlan {
-  const { slot, owner, migrating, importing, openOnlyOnReplicas } = openSlot;
+  const {
+    slot,
+    ownerId: owner,
+    migratingReports: migrating,
+    importingReports: importing,
+    masterIdsOpenOnlyOnReplicas: openOnlyOnReplicas,
+  } = openSlot;
   if (owner === undefined) return stuckClosing(slot, text('no responding master owns slot {0}', slot));
-  const reportingNodes: SlotEnd[] = [
+  const reportingNodes: OpenSlotEnd[] = [
     ...migrating.map(({ node }) => ({ node, kind: 'migrating' as const })),
     ...importing.map(({ node }) => ({ node, kind: 'importing' as const })),
     // Closing a slot on a master also closes it on its replicas.
@@ -153,7 +171,7 @@ export function planSlotClosing(snapshot: TopologySnapshot, openSlot: Unfinished
   ];
   const ownerEnd = migrating.find((e) => e.node === owner);
   const receivers = importing.filter((e) => e.node !== owner).map((e) => e.node);
-  const to = receivers.find((id) => id === ownerEnd?.peer) ?? receivers[0] ?? ownerEnd?.peer;
+  const to = receivers.find((id) => id === ownerEnd?.peerNodeId) ?? receivers[0] ?? ownerEnd?.peerNodeId;
   if (to !== undefined && to !== owner) {
     const otherReceivers = receivers.filter((id) => id !== to);
     if (otherReceivers.length === 0) return { kind: 'forward', slot, from: owner, to };
@@ -167,9 +185,9 @@ export function planSlotClosing(snapshot: TopologySnapshot, openSlot: Unfinished
       ),
     );
   }
-  if (ownerEnd && to === undefined && hasContainerFor(snapshot, ownerEnd.peerId))
+  if (ownerEnd && to === undefined && hasContainerFor(snapshot, ownerEnd.peerClusterId))
     return stuckClosing(slot, text('the node that is importing slot {0} is not responding', slot));
-  return { kind: 'settle', slot, owner, ends: reportingNodes };
+  return { kind: 'settle', slot, owner, openEnds: reportingNodes };
 }
 
 const stuckClosing = (

@@ -17,14 +17,14 @@ import {
   chooseSlotsForTransfers,
   distributeSlotsByShare,
   impossibleMovePlan,
+  type MasterSlotShare,
   type MasterSlots,
   noSuchMasterPlan,
   planSlotCountTransfers,
   type SlotMovePlan,
-  type SlotShare,
-  slotMoveObstacle,
   slotsByMaster,
   toMovePlan,
+  whySlotsCannotMove,
 } from './moves';
 
 /**
@@ -32,7 +32,7 @@ import {
  * compute it.
  */
 export function planSlotMoves(snapshot: TopologySnapshot, request: MigrationRequest): SlotMovePlan {
-  const obstacle = slotMoveObstacle(snapshot);
+  const obstacle = whySlotsCannotMove(snapshot);
   if (obstacle) return impossibleMovePlan(obstacle);
   const masters = slotsByMaster(snapshot);
   switch (request.kind) {
@@ -117,7 +117,7 @@ export function resolveMigrationRequest(
       return {
         kind: 'rebalance',
         weights: {},
-        thresholdPercent: DEFAULT_REBALANCE_THRESHOLD,
+        thresholdPercent: DEFAULT_REBALANCE_THRESHOLD_PERCENT,
         includeEmpty: true,
       };
     default:
@@ -147,7 +147,7 @@ export function planReshard(masters: readonly MasterSlots[], request: ReshardReq
   const transfers = [...slotCountsBySource(sources, count)].map(([from, n]) => ({
     from,
     to: target.id,
-    count: n,
+    slotCount: n,
   }));
   return toMovePlan(
     masters,
@@ -216,7 +216,7 @@ function rangeProblem(ranges: readonly SlotRange[]): Text | undefined {
 }
 
 /** The default of `redis-cli --cluster rebalance`, in percent. */
-export const DEFAULT_REBALANCE_THRESHOLD = 2;
+export const DEFAULT_REBALANCE_THRESHOLD_PERCENT = 2;
 
 /**
  * Gives every master its share, exactly except for rounding, while moving as few slots as possible. As in `redis-cli`, the
@@ -257,7 +257,7 @@ export function planRebalance(masters: readonly MasterSlots[], request: Rebalanc
 }
 
 /** A master with the number of slots closest to its current one that the threshold allows. */
-function boundedShare({ id, slots }: MasterSlots, fairShare: number, threshold: number): SlotShare {
+function boundedShare({ id, slots }: MasterSlots, fairShare: number, threshold: number): MasterSlotShare {
   // The share itself, rounded either way, is always allowed, or rounding could make a narrow threshold impossible.
   const min = Math.min(Math.ceil(fairShare * (1 - threshold)), Math.floor(fairShare));
   const max = Math.max(Math.floor(fairShare * (1 + threshold)), Math.ceil(fairShare));
@@ -287,7 +287,7 @@ export function planDrain(
   const transfers = shares.map(({ id, slotCount }) => ({
     from,
     to: id,
-    count: (finalCounts.get(id) ?? slotCount) - slotCount,
+    slotCount: (finalCounts.get(id) ?? slotCount) - slotCount,
   }));
   return toMovePlan(
     masters,

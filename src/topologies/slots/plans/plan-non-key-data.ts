@@ -11,7 +11,7 @@ export interface NonKeyDataTransfer {
   readonly to: NonKeyData;
   readonly libraries: readonly FunctionLibrary[];
   /** The servers send these by themselves. */
-  readonly indexes: readonly string[];
+  readonly searchIndexes: readonly string[];
 }
 
 export interface NonKeyDataPlan {
@@ -62,7 +62,7 @@ export function planNonKeyDataTransfers(
       from.indexPropagation === 'coordinator' ||
       (from.indexPropagation === 'atomicMigration' && method === 'atomic');
     if (missingIndexes.length > 0 && !willArrive) losses.push(indexLoss(missingIndexes, from));
-    transfers.push({ from, to, libraries, indexes: willArrive ? missingIndexes : [] });
+    transfers.push({ from, to, libraries, searchIndexes: willArrive ? missingIndexes : [] });
   }
   return { transfers, losses: distinctBy(losses, (one) => JSON.stringify(one)) };
 }

@@ -5,7 +5,7 @@ import { type Text, text } from '../../../core/model/text';
 import type { Confirmation, Proposal } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
-import { type ProgressWork, withNotificationProgress } from './progress';
+import { type ProgressAction, withNotificationProgress } from './progress';
 
 /**
  * Asks in a dialog before anything is changed. The steps and their commands are one click away.
@@ -13,7 +13,7 @@ import { type ProgressWork, withNotificationProgress } from './progress';
  * @throws Cancelled if the user declines
  */
 export async function confirmInDialog(
-  { title, remarks, lines, brief = remarks }: Confirmation,
+  { title, remarks, stepLines: lines, disruptionSummary: brief = remarks }: Confirmation,
   confirmLabel: string,
 ): Promise<void> {
   const showDialog = (detail: string, ...buttons: string[]) =>
@@ -43,11 +43,11 @@ export async function askInDialog(
 export const runWithProgressAndLossPrompt = <T>(
   { log }: CommandContext,
   title: string,
-  work: ProgressWork<T>,
+  progressAction: ProgressAction<T>,
 ): Promise<T> =>
   runWithLossPrompt((acceptLoss) =>
     withNotificationProgress(log, title, true, (operation, report) =>
-      work({ ...operation, acceptLoss }, report),
+      progressAction({ ...operation, acceptLoss }, report),
     ),
   );
 

@@ -9,7 +9,7 @@ import type { Notice, NotificationButton } from '../notice';
 /** Shows notices as one notification, with the gravest severity and all their buttons. Returns immediately. */
 export function showNotices(log: Log, notices: readonly Notice[]): void {
   if (notices.length === 0) return;
-  const message = notices.map(({ what }) => what).reduce(joinSentences);
+  const message = notices.map(({ message: what }) => what).reduce(joinSentences);
   const buttons = new Map(
     notices.flatMap(({ buttons = [] }) => buttons).map((button) => [button.title, button]),
   );
@@ -33,7 +33,7 @@ export function showInfoNotification(
   message: string,
   ...buttons: readonly NotificationButton[]
 ): void {
-  showNotices(log, [{ what: text('{0}', message), buttons }]);
+  showNotices(log, [{ message: text('{0}', message), buttons }]);
 }
 
 export const commandButton = (

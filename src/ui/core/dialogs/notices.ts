@@ -14,13 +14,13 @@ export function collectNotices(baseContext: CommandContext): {
 } {
   let pendingNotices: Notice[] | undefined = [];
   const notify: CommandContext['notify'] = (message, options) => {
-    if (pendingNotices) pendingNotices.push({ what: message, ...options });
-    else showNotices(baseContext.log, [{ what: message, ...options }]);
+    if (pendingNotices) pendingNotices.push({ message, ...options });
+    else showNotices(baseContext.log, [{ message, ...options }]);
   };
   const withCollectingNotify = (context: CommandContext): CommandContext => ({
     ...context,
     notify,
-    forEngineHosting: (id) => withCollectingNotify(context.forEngineHosting(id)),
+    contextForEngineOf: (id) => withCollectingNotify(context.contextForEngineOf(id)),
   });
   return {
     context: withCollectingNotify(baseContext),
@@ -43,7 +43,7 @@ export function isResultVisibleInDashboard(
   result: Text,
 ): boolean {
   if (!context.isDashboardVisible(topologyId)) return false;
-  const entries = context.activity.latest(topologyId, MAX_SEARCHED_ENTRIES);
+  const entries = context.activity.latestEntries(topologyId, MAX_SEARCHED_ENTRIES);
   const entry = entries.findLast(({ what }) => render(what) === render(result));
   return entry?.severity === 'good' || entry?.severity === 'info';
 }

@@ -52,7 +52,7 @@ export async function pickTopology(
 ): Promise<PickedTopology> {
   assertNotWatchedByAddress(baseContext, args);
   const topology = await chooseTopology(baseContext, args, prompt, capability, []);
-  return { context: baseContext.forEngineHosting(topology.id), topology };
+  return { context: baseContext.contextForEngineOf(topology.id), topology };
 }
 
 /**
@@ -65,15 +65,18 @@ export async function pickTopologyToRead(
   args: readonly unknown[],
   prompt: Text,
 ): Promise<TopologySnapshot> {
-  const monitor = baseContext.sessions.watchedAddressSession?.monitor;
-  if (monitor && !monitor.store.listed) await monitor.relist();
+  const monitor = baseContext.engineSessions.watchedAddressSession?.monitor;
+  if (monitor && !monitor.store.hasBeenListed) await monitor.relistTopologies();
   const [id] = args;
-  if (typeof id === 'string' && baseContext.sessions.watchedAddressSessionOf(id))
+  if (typeof id === 'string' && baseContext.engineSessions.watchedAddressSessionOf(id))
     return requireTopologyExists(monitor?.store.get(id) ?? monitor?.store.findNode(id)?.topology);
   return chooseTopology(baseContext, args, prompt, 'showable', monitor?.store.topologies ?? []);
 }
 
-function assertNotWatchedByAddress({ sessions }: CommandContext, [id]: readonly unknown[]): void {
+function assertNotWatchedByAddress(
+  { engineSessions: sessions }: CommandContext,
+  [id]: readonly unknown[],
+): void {
   if (sessions.watchedAddressSessionOf(id)) throw readOnlyFailure();
 }
 
@@ -96,14 +99,14 @@ async function chooseTopology(
   });
   const topologies = [
     ...topologiesOfAllEngines(monitor),
-    ...addressTopologies.map((topology) => ({ topology, on: undefined })),
+    ...addressTopologies.map((topology) => ({ topology, monitor: undefined })),
   ];
   const candidates = sortSelectedFirst(
     topologies.filter(({ topology }) => editorCapabilities(topology).includes(capability)),
     ({ topology }) => isSelectedInTree(topology.id),
   );
   if (candidates.length === 0) throw new Failure(text('No topology is available for this command.'));
-  const items = candidates.map(({ topology, on }) => ({
+  const items = candidates.map(({ topology, monitor: on }) => ({
     label: topology.name,
     description: [
       localize(describeShapeAndRoleCounts(topology)),
@@ -185,7 +188,7 @@ export async function pickNodes(
     : [isReadOnlyCommand && otherItems.length === 0 ? firstItem : await window.showQuickPick(items, options)];
   const [first, ...rest] = picked.flatMap((item) => item?.candidate ?? []);
   if (!first) throw new Cancelled();
-  return { context: baseContext.forEngineHosting(first.node.id), chosenNodes: [first, ...rest] };
+  return { context: baseContext.contextForEngineOf(first.node.id), chosenNodes: [first, ...rest] };
 }
 
 /** One node for a command that only reads, including servers that are watched by address. @throws Failure, Cancelled */
@@ -195,8 +198,11 @@ export async function pickNodeToRead(
   prompt: Text,
 ): Promise<SelectedNode> {
   const [id] = args;
-  const hasNoAddressTopologies = !baseContext.sessions.watchedAddressSession?.monitor.store.topologies.length;
-  if (typeof id === 'string' ? !baseContext.sessions.watchedAddressSessionOf(id) : hasNoAddressTopologies)
+  const hasNoAddressTopologies =
+    !baseContext.engineSessions.watchedAddressSession?.monitor.store.topologies.length;
+  if (
+    typeof id === 'string' ? !baseContext.engineSessions.watchedAddressSessionOf(id) : hasNoAddressTopologies
+  )
     return (await pickNodes(baseContext, args, prompt, undefined)).chosenNodes[0];
   const topology = await pickTopologyToRead(baseContext, args, text('Select a topology'));
   const items = topology.nodes
@@ -213,7 +219,7 @@ interface NodeItem extends QuickPickItem {
 
 /** The eligible nodes of a topology below a separator with its name, and the engine's name if there are several. */
 function nodeItemsOf(
-  { topology, on }: TopologyOnEngine,
+  { topology, monitor: on }: TopologyOnEngine,
   hasSeveralEngines: boolean,
   isEligible: (one: SelectedNode) => boolean,
 ): NodeItem[] {
@@ -254,16 +260,16 @@ export async function chooseEngine(
   baseContext: CommandContext,
   args: readonly unknown[],
 ): Promise<CommandContext> {
-  const { sessions } = baseContext;
+  const { engineSessions: sessions } = baseContext;
   if (!sessions.hasSeveralEngines || sessions.sessionOf(args[0])) return baseContext;
   const selectedSession = sessions.sessionOf(getSelectedRowId());
   const items = sortSelectedFirst(sessions.all, (session) => session === selectedSession).map((session) => {
-    const { engine } = session.monitor.store;
+    const { engineStatus: engine } = session.monitor.store;
     const problem = engine.kind === 'unavailable' ? localize(engine.failure.what) : '';
     return { label: session.name || t('the current engine'), description: problem, session };
   });
   const picked = await quickPick(items, { placeHolder: t('Select a Docker engine') });
-  return baseContext.forEngineHosting(picked.session.id);
+  return baseContext.contextForEngineOf(picked.session.id);
 }
 
 /**
@@ -271,7 +277,7 @@ export async function chooseEngine(
  * this window, else the user picks.
  */
 export async function chooseMigratingTopologyId(
-  { sessions, migrations }: CommandContext,
+  { engineSessions: sessions, migrations }: CommandContext,
   args: readonly unknown[],
   prompt: Text,
 ): Promise<string> {

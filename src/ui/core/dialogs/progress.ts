@@ -5,19 +5,22 @@ import { render, type Text } from '../../../core/model/text';
 import { localize } from '../localize';
 import { TREE_VIEW_ID } from '../tree/tree-view';
 
-export type ProgressWork<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
+export type ProgressAction<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
 
 /** Shows progress in the tree view, for short operations. */
-export function withViewProgress<T>(log: Log, work: (operation: OperationContext) => Promise<T>): Promise<T> {
-  return withProgress(log, { location: { viewId: TREE_VIEW_ID } }, work);
+export function withViewProgress<T>(
+  log: Log,
+  callback: (operation: OperationContext) => Promise<T>,
+): Promise<T> {
+  return withProgress(log, { location: { viewId: TREE_VIEW_ID } }, callback);
 }
 
 /** Like {@link withViewProgress}, and shows the steps in the status bar, because a view has no room for them. */
 export function withStatusBarProgress<T>(
   log: Log,
-  work: (operation: OperationContext) => Promise<T>,
+  callback: (operation: OperationContext) => Promise<T>,
 ): Promise<T> {
-  return withViewProgress(log, () => withProgress(log, { location: ProgressLocation.Window }, work));
+  return withViewProgress(log, () => withProgress(log, { location: ProgressLocation.Window }, callback));
 }
 
 /**
@@ -28,9 +31,9 @@ export function withNotificationProgress<T>(
   log: Log,
   title: string,
   cancellable: boolean,
-  work: ProgressWork<T>,
+  callback: ProgressAction<T>,
 ): Promise<T> {
-  return withProgress(log, { location: ProgressLocation.Notification, title, cancellable }, work);
+  return withProgress(log, { location: ProgressLocation.Notification, title, cancellable }, callback);
 }
 
 /** Nobody reads faster, and each report delays the tree in a busy window. ms */
@@ -53,7 +56,7 @@ function throttle(show: (line: Text) => void): (line: Text) => void {
   return report;
 }
 
-async function withProgress<T>(log: Log, options: ProgressOptions, work: ProgressWork<T>): Promise<T> {
+async function withProgress<T>(log: Log, options: ProgressOptions, callback: ProgressAction<T>): Promise<T> {
   return window.withProgress(options, (progress, token) => {
     const abortController = new AbortController();
     token.onCancellationRequested(() => abortController.abort());
@@ -62,6 +65,6 @@ async function withProgress<T>(log: Log, options: ProgressOptions, work: Progres
       log.info(render(message));
       report(message);
     };
-    return work({ signal: abortController.signal, step }, report);
+    return callback({ signal: abortController.signal, reportStep: step }, report);
   });
 }

@@ -68,7 +68,7 @@ class Prompt {
     prompt,
     value,
     placeholder,
-    masked = false,
+    isPassword: masked = false,
     validate,
     signal,
   }: TextInputOptions): Promise<string | undefined> {
@@ -215,7 +215,7 @@ interface TextInputOptions {
   readonly prompt: string;
   readonly value: string;
   readonly placeholder?: string;
-  readonly masked?: boolean;
+  readonly isPassword?: boolean;
   /** Closes the input, as Escape would. */
   readonly signal?: AbortSignal;
   /** A message of severity Error blocks the value; others only inform. */

@@ -54,7 +54,7 @@ function namespaceRow(
   const description = listError ? localize(listError.what) : defaultDescription;
   return {
     id,
-    view: {
+    appearance: {
       label: name,
       description,
       level: listError ? 'error' : undefined,
@@ -78,7 +78,7 @@ function namespaceRow(
  * left with the last topology, they would seem lost.
  */
 function singleEngineRows(sessions: EngineSessions, addressRows: readonly TreeRow[]): readonly TreeRow[] {
-  const { engine, backups } = sessions.main.monitor.store;
+  const { engineStatus: engine, backups } = sessions.main.monitor.store;
   const topologies = topologyRows(sessions, sessions.main);
   if (topologies.length === 0 && engine.kind !== 'ready') {
     if (addressRows.length === 0 || engine.kind !== 'unavailable') return addressRows;
@@ -114,15 +114,15 @@ function topologyRows(sessions: EngineSessions, session: MonitoringSession): rea
   const rows = sessions
     .topologiesOf(session)
     .map((topology) => topologyRow(toDisplaySnapshot(topology), session.diagnostics.findingsOf(topology.id)));
-  return session.monitor.store.engine.kind === 'unavailable' ? rows.map(withUnknownState) : rows;
+  return session.monitor.store.engineStatus.kind === 'unavailable' ? rows.map(withUnknownState) : rows;
 }
 
 /** Without its engine, a row keeps its place and says nothing about health, like its card in the dashboard. */
-function withUnknownState({ id, view, children }: TreeRow): TreeRow {
+function withUnknownState({ id, appearance: view, children }: TreeRow): TreeRow {
   const description = t('unknown');
   return {
     id,
-    view: {
+    appearance: {
       ...view,
       ...(view.level && { level: 'off' }),
       description,
@@ -137,7 +137,7 @@ function withUnknownState({ id, view, children }: TreeRow): TreeRow {
 function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
   const { id, name, requestedEngine, monitor } = session;
   const { store, endpoint } = monitor;
-  const status = store.engine;
+  const status = store.engineStatus;
   // Topologies and backups of an engine that is shown twice appear only under its first row.
   const isDuplicate = sessions.topologiesOf(session).length < store.topologies.length;
   const topologies = topologyRows(sessions, session);
@@ -147,7 +147,7 @@ function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
   const label = name || t('the current engine');
   return {
     id,
-    view: {
+    appearance: {
       label,
       description,
       level,
@@ -169,7 +169,7 @@ function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
 }
 
 function describeEngineStatus(
-  { engine: status, listed }: TopologyStore,
+  { engineStatus: status, hasBeenListed: listed }: TopologyStore,
   isDuplicate: boolean,
   topologyCount: number,
 ): string {

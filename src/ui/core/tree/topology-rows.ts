@@ -74,7 +74,7 @@ export function markdownTable(
 }
 
 /** How a row looks, as plain data so that two states can be compared. */
-interface RowView {
+interface TreeRowAppearance {
   readonly label: string;
   readonly description?: string;
   /** Undefined for groups, which have no health of their own. */
@@ -101,14 +101,14 @@ interface RowView {
  */
 export interface TreeRow {
   readonly id: string;
-  readonly view: RowView;
+  readonly appearance: TreeRowAppearance;
   readonly children: readonly TreeRow[];
 }
 
 /** A row that never has others below it. */
-export const leafRow = (id: string, view: Omit<RowView, 'open'>): TreeRow => ({
+export const leafRow = (id: string, view: Omit<TreeRowAppearance, 'open'>): TreeRow => ({
   id,
-  view: { ...view, open: false },
+  appearance: { ...view, open: false },
   children: [],
 });
 
@@ -132,13 +132,13 @@ function decorateWithFindings(row: TreeRow, findings: readonly Finding[]): TreeR
       (rowFinding) => rowFinding === f || rowFinding.causedBy === f.id || rowFinding.id === f.causedBy,
     ),
   );
-  const briefFindingText = rowFindings.find((f) => f.brief)?.brief;
-  const { view } = row;
+  const briefFindingText = rowFindings.find((f) => f.messageWithoutNodes)?.messageWithoutNodes;
+  const { appearance: view } = row;
   const baseLevel = view.level ?? 'ok';
   const level = nodeLevelWithFindings(row.id, baseLevel, rowFindings);
   return {
     ...row,
-    view: {
+    appearance: {
       ...view,
       level,
       description: briefFindingText ? localize(briefFindingText) : view.description,
@@ -181,10 +181,10 @@ function joiningNodeRow(node: JoiningNode, topology: TopologySnapshot): TreeRow 
   });
 }
 
-const isNotQueried = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
+const isNotQueried = ({ pollResult }: NodeSnapshot): boolean => pollResult.kind === 'notAsked';
 
 /** The keyboard stays in the tree, to go on to the next node. */
-const inspectNodeClickCommand = (): RowView['click'] => ({
+const inspectNodeClickCommand = (): TreeRowAppearance['click'] => ({
   command: 'redisTopologyLab.inspect',
   title: t('Inspect Node'),
   options: { preserveFocus: true },
@@ -207,7 +207,7 @@ function nodeRow(
   const { level } = nodeHealthToDisplay(node, topology);
   return {
     id: node.id,
-    view: {
+    appearance: {
       label: shortNodeName(node, topology),
       // Side bars are narrow; the full text is in the tooltip.
       description: shortDescription && localize(shortDescription),
@@ -235,8 +235,8 @@ const MAX_TOOLTIP_SLOT_RANGES = 40;
 
 /** The container and health of a node, as a table. */
 function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
-  const { container, pod, answer } = node;
-  const server = 'server' in answer ? answer.server : undefined;
+  const { container, pod, pollResult } = node;
+  const server = 'server' in pollResult ? pollResult.server : undefined;
   const role = observedRole(node);
   const { level, sentence } = nodeHealthToDisplay(node, topology);
   return markdownTable(node.name, [
@@ -261,7 +261,10 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
 }
 
 /** The role that a data node was created with says nothing after a failover. */
-function describeUnknownRole({ intended, container }: NodeSnapshot, { origin }: TopologySnapshot): string {
+function describeUnknownRole(
+  { intendedRole: intended, container }: NodeSnapshot,
+  { origin }: TopologySnapshot,
+): string {
   if (origin === 'created' && intended === 'sentinel') return localize(ROLE_LABELS[intended]);
   return container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
@@ -301,11 +304,11 @@ function describeSentinelAgreement(sentinels: readonly NodeSnapshot[], topology:
 /** A row that only holds others, and is initially collapsed. */
 export const groupRow = (
   id: string,
-  view: Pick<RowView, 'label' | 'description' | 'context' | 'icon'>,
+  view: Pick<TreeRowAppearance, 'label' | 'description' | 'context' | 'icon'>,
   children: readonly TreeRow[],
 ): TreeRow => ({
   id,
-  view: { ...view, spoken: `${view.label}, ${view.description}`, open: false },
+  appearance: { ...view, spoken: `${view.label}, ${view.description}`, open: false },
   children,
 });
 
@@ -321,19 +324,19 @@ function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnap
 
 /** Whether none of the shard's nodes has been queried, so that one of them may well be a master that responds. */
 const isShardUnknown = ({ master, replicas }: Shard): boolean =>
-  !master && replicas.every((node) => isNotQueried(node) || node.answer.kind === 'pending');
+  !master && replicas.every((node) => isNotQueried(node) || node.pollResult.kind === 'pending');
 
 /** A master with its replicas below it, or a shard's nodes if none of them responds as master. */
 function shardRow(shard: Shard, topology: TopologySnapshot): TreeRow {
   const replicas = replicaRows(shard, topology);
   if (shard.master) return nodeRow('master', shard.master, topology, replicas);
-  const successor = outageToDisplay(topology)?.heir;
+  const successor = outageToDisplay(topology)?.successor;
   const label = topology.shape === 'cluster' ? t('Shard without a master') : t('No master is responding');
   // If all nodes are stopped, no response is expected, and the rows below say so.
   const areAllStopped = shard.replicas.every((node) => nodeHealthToDisplay(node, topology).level === 'off');
   return {
     id: `${topology.id}#${shard.key}`,
-    view: {
+    appearance: {
       label,
       level: areAllStopped ? 'off' : 'error',
       context: 'masterless',
@@ -346,7 +349,10 @@ function shardRow(shard: Shard, topology: TopologySnapshot): TreeRow {
 
 function markAsTakingOver(row: TreeRow): TreeRow {
   const description = t('taking over');
-  return { ...row, view: { ...row.view, description, spoken: `${row.view.spoken}, ${description}` } };
+  return {
+    ...row,
+    appearance: { ...row.appearance, description, spoken: `${row.appearance.spoken}, ${description}` },
+  };
 }
 
 /** A topology with everything in it, including its findings. */
@@ -357,11 +363,11 @@ export function topologyRow(topology: TopologySnapshot, allFindings: readonly Fi
   const shapeDescription = localize(describeShapeAndRoleCounts(topology));
   const healthSentence = localize(sentence);
   const capabilities = editorCapabilities(topology);
-  const { temporary } = topology;
+  const { temporaryState: temporary } = topology;
   const temporaryLabels = temporary ? [localize(temporaryTopologyLabel(temporary))] : [];
   return {
     id: topology.id,
-    view: {
+    appearance: {
       label: topology.name,
       description: [
         ...temporaryLabels,
@@ -394,7 +400,7 @@ export function topologyRow(topology: TopologySnapshot, allFindings: readonly Fi
 }
 
 function topologyTooltip(topology: TopologySnapshot, health: string, shape: string): string {
-  const { name, origin, nodes, temporary } = topology;
+  const { name, origin, nodes, temporaryState: temporary } = topology;
   const images = new Set(nodes.flatMap(({ container }) => container?.image || []));
   return markdownTable(name, [
     [t('State'), health],
@@ -409,7 +415,7 @@ function topologyTooltip(topology: TopologySnapshot, health: string, shape: stri
 
 /** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
 function topologyChildRows(topology: TopologySnapshot): readonly TreeRow[] {
-  const pendingNodes = topology.nodes.filter((node) => node.answer.kind === 'pending');
+  const pendingNodes = topology.nodes.filter((node) => node.pollResult.kind === 'pending');
   const runningNodes = topology.nodes.filter((node) =>
     node.container ? node.container.state === 'running' : !isNotQueried(node),
   );
@@ -429,7 +435,7 @@ function topologyChildRows(topology: TopologySnapshot): readonly TreeRow[] {
         : shardRow(shard, topology),
     ),
     ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology)] : []),
-    ...(topology.joining ?? []).map((node) => joiningNodeRow(node, topology)),
+    ...(topology.joiningNodes ?? []).map((node) => joiningNodeRow(node, topology)),
   ];
 }
 

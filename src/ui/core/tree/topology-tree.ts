@@ -32,7 +32,7 @@ const BYTE_SIZE_PATTERN = /\b\d[\d.,]* [KMGT]?B\b/g;
  * Serializes a row's appearance for comparison. All rows below a row are drawn again with it, so a row with children is
  * not sent for a size that only screen readers get, such as a replica's lag, which differs at every poll.
  */
-const appearanceKey = ({ view, children }: TreeRow): string =>
+const appearanceKey = ({ appearance: view, children }: TreeRow): string =>
   JSON.stringify(
     children.length === 0 ? view : { ...view, spoken: view.spoken.replace(BYTE_SIZE_PATTERN, '') },
   );
@@ -46,7 +46,7 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
    * Rows that VS Code may deselect. One that got its first children is a new row to it. One that moved to another
    * parent can be missing for a moment: VS Code asks for one level at a time, and the move may fall between two levels.
    */
-  readonly onDidDisplaceRows = this.#displaceEmitter.event;
+  readonly onDidRecreateOrMoveRows = this.#displaceEmitter.event;
   readonly #sessions: EngineSessions;
   readonly #disposables: Disposable;
   #topRows: readonly TreeRow[] = [];
@@ -97,13 +97,13 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
     if (!row) return new TreeItem('');
     this.#resolvedTooltips.delete(id);
     const item = toTreeItem(row, this.#itemIdsByRowId.get(id)?.[0] ?? id);
-    if (row.view.click)
-      item.command = { title: row.view.click.title, command: this.#clickCommands.commandIdOf(id) };
+    if (row.appearance.click)
+      item.command = { title: row.appearance.click.title, command: this.#clickCommands.commandIdOf(id) };
     return item;
   }
 
   resolveTreeItem(item: TreeItem, id: string): TreeItem {
-    const tooltip = this.#rowsById.get(id)?.view.tooltip?.();
+    const tooltip = this.#rowsById.get(id)?.appearance.tooltip?.();
     if (tooltip === undefined) return item;
     this.#resolvedTooltips.set(id, tooltip);
     // Neither trusted nor HTML: text from servers must not run commands or load anything.
@@ -124,7 +124,7 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
   }
 
   async #onRowClick(id: string): Promise<void> {
-    const click = this.#rowsById.get(id)?.view.click;
+    const click = this.#rowsById.get(id)?.appearance.click;
     if (click) await commands.executeCommand(click.command, id, ...(click.options ? [click.options] : []));
   }
 
@@ -162,7 +162,7 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
 
   #fireTreeChange(difference: TreeDifference): void {
     const outdatedTooltipIds = [...this.#resolvedTooltips].flatMap(([id, cachedTooltip]) =>
-      this.#rowsById.get(id)?.view.tooltip?.() === cachedTooltip ? [] : id,
+      this.#rowsById.get(id)?.appearance.tooltip?.() === cachedTooltip ? [] : id,
     );
     for (const id of outdatedTooltipIds) this.#resolvedTooltips.delete(id);
     const ids =
@@ -188,7 +188,9 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
     this.#formerElementsByCarrierId.clear();
     for (const topRow of this.#topRows) {
       const rows = flattenRows(topRow);
-      const carrierRow = rows.find(({ view, children }) => children.length === 0 && !view.container);
+      const carrierRow = rows.find(
+        ({ appearance: view, children }) => children.length === 0 && !view.container,
+      );
       if (!carrierRow) continue;
       const formerElements = rows.flatMap(({ id }) =>
         (this.#itemIdsByRowId.get(id) ?? []).slice(1).map((itemId) => elementForFormerItemId(id, itemId)),
@@ -246,12 +248,12 @@ export function findRowsThatGainedChildren(
   after: Iterable<TreeRow>,
 ): string[] {
   return [...after]
-    .filter(({ view, children }) => view.open && !view.container && children.length > 0)
+    .filter(({ appearance: view, children }) => view.open && !view.container && children.length > 0)
     .filter(({ id }) => !before.get(id)?.children.length)
     .map((row) => row.id);
 }
 
-function toTreeItem({ view, children }: TreeRow, itemId: string): TreeItem {
+function toTreeItem({ appearance: view, children }: TreeRow, itemId: string): TreeItem {
   const item = new TreeItem(view.label, collapsibleState(view, children.length));
   item.id = itemId;
   item.contextValue = view.context;
@@ -261,7 +263,7 @@ function toTreeItem({ view, children }: TreeRow, itemId: string): TreeItem {
   return item;
 }
 
-function collapsibleState(view: TreeRow['view'], childCount: number): TreeItemCollapsibleState {
+function collapsibleState(view: TreeRow['appearance'], childCount: number): TreeItemCollapsibleState {
   // A topology whose nodes are not known yet is not expandable: VS Code only expands rows that were expandable when it
   // first saw them.
   const isLeaf = childCount === 0 && !view.container;
@@ -277,7 +279,7 @@ const HEALTH_ICONS: Readonly<Record<Exclude<HealthLevel, 'pending'>, { id: strin
   off: { id: 'circle-outline', color: 'disabledForeground' },
 };
 
-function iconOf({ level, icon }: TreeRow['view']): ThemeIcon {
+function iconOf({ level, icon }: TreeRow['appearance']): ThemeIcon {
   // Groups have an icon too: next to one without, VS Code misaligns rows that have no children.
   if (level === undefined) return new ThemeIcon(icon ?? 'eye');
   if (level === 'pending') return new ThemeIcon(icon ?? 'loading~spin');

@@ -22,14 +22,14 @@ export class TreeStateRestorer implements Disposable {
   /** Rows that were just expanded and are waiting for the loading to finish. Collapsing any row cancels them all. */
   readonly #expandingRowIds = new Set<string>();
 
-  /** @param onDidDisplaceRows fires with the rows that VS Code may deselect */
+  /** @param onDidRecreateOrMoveRows fires with the rows that VS Code may deselect */
   constructor(
     private readonly view: TreeView<string>,
-    onDidDisplaceRows: Event<readonly string[]>,
+    onDidRecreateOrMoveRows: Event<readonly string[]>,
     private readonly log: Log,
   ) {
     this.#disposables = Disposable.from(
-      onDidDisplaceRows((ids) => void this.#keepSelected(ids)),
+      onDidRecreateOrMoveRows((ids) => void this.#keepSelected(ids)),
       view.onDidChangeSelection(({ selection }) => {
         if (selection.length > 0 || this.#restoringCount === 0)
           this.#selectedRowIds = selection.map(rowIdOfElement);

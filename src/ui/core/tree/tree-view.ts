@@ -12,7 +12,7 @@ import { TreeStateRestorer } from './tree-state-restorer';
 
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
 export class TopologyTreeView implements Disposable {
-  readonly tree: TopologyTreeProvider;
+  readonly dataProvider: TopologyTreeProvider;
   readonly #view: TreeView<string>;
   readonly #disposables: Disposable;
   readonly #selectEmitter = new EventEmitter<string>();
@@ -24,17 +24,17 @@ export class TopologyTreeView implements Disposable {
     private readonly sessions: EngineSessions,
     private readonly log: Log,
   ) {
-    this.tree = new TopologyTreeProvider(sessions, (element) => this.#view.reveal(element));
+    this.dataProvider = new TopologyTreeProvider(sessions, (element) => this.#view.reveal(element));
     this.#view = window.createTreeView(TREE_VIEW_ID, {
-      treeDataProvider: this.tree,
+      treeDataProvider: this.dataProvider,
       showCollapseAll: true,
       canSelectMany: true,
     });
     this.#disposables = Disposable.from(
       this.#view,
-      this.tree,
+      this.dataProvider,
       this.#selectEmitter,
-      new TreeStateRestorer(this.#view, this.tree.onDidDisplaceRows, log),
+      new TreeStateRestorer(this.#view, this.dataProvider.onDidRecreateOrMoveRows, log),
       this.#view.onDidChangeSelection(({ selection }) =>
         this.#onSelectionChanged(selection.map(rowIdOfElement)),
       ),
@@ -73,7 +73,7 @@ export class TopologyTreeView implements Disposable {
   }
 
   #onVisibilityChanged(visible: boolean): void {
-    for (const { monitor } of this.sessions.allWithWatchedAddresses) {
+    for (const { monitor } of this.sessions.engineAndAddressSessions) {
       if (visible) this.#startWatching(monitor);
       else monitor.setViewing('tree', undefined);
     }
@@ -81,7 +81,8 @@ export class TopologyTreeView implements Disposable {
 
   #startWatching(monitor: TopologySource): void {
     monitor.setViewing('tree', 'all');
-    if (monitor instanceof EngineMonitor && monitor.store.engine.kind !== 'ready') this.#connect(monitor);
+    if (monitor instanceof EngineMonitor && monitor.store.engineStatus.kind !== 'ready')
+      this.#connect(monitor);
   }
 
   /** Progress is shown in the view. Errors need no message here: the engine's row or the welcome text explains them. */

@@ -73,7 +73,7 @@ function askForPassword(title: string, currentPassword = ''): Promise<string | u
   return promptForText(title, {
     prompt: t('Password of every data node (requirepass, masterauth)'),
     value: currentPassword,
-    masked: true,
+    isPassword: true,
     validate: (input) => validationError(passwordProblem(input)),
   });
 }

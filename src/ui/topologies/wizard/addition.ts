@@ -8,7 +8,7 @@ import { text } from '../../../core/model/text';
 import { topologyStructure } from '../../../core/model/topology';
 import { type Confirmation, withoutRoutineRemarks } from '../../../topologies/proposal';
 import { NO_SLOTS_YET_REMARK } from '../../../topologies/scaling/plan-addition';
-import type { AdditionInput } from '../../../topologies/scaling/scaling';
+import type { NodeAdditionInput } from '../../../topologies/scaling/scaling';
 import { type PromptChoice, type PromptStep, runPromptSteps } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
 
@@ -32,8 +32,8 @@ interface AcceptedAddition<Answers, Plan> {
 }
 
 interface ShardAnswers {
-  readonly replicas: number;
-  readonly rebalance: boolean;
+  readonly replicaCount: number;
+  readonly shouldRebalance: boolean;
 }
 
 const REPLICA_COUNTS = [0, 1, 2, 3, 4, 5];
@@ -41,21 +41,21 @@ const REPLICA_COUNTS = [0, 1, 2, 3, 4, 5];
 /** Proposes a shard with the cluster's usual replicas and its share of the slots. @throws Failure, Cancelled */
 export function askForShardAddition<Plan extends Confirmation>(
   { name, spec }: TopologySnapshot,
-  propose: (addition: AdditionInput) => Promise<Plan>,
+  propose: (addition: NodeAdditionInput) => Promise<Plan>,
 ): Promise<AcceptedAddition<ShardAnswers, Plan>> {
   const defaultReplicas = spec?.shape === 'cluster' ? spec.replicasPerMaster : 1;
   return confirmAdditionInSummary<ShardAnswers, Plan>({
     title: t('Add Shard to {0}', name),
-    defaults: { replicas: defaultReplicas, rebalance: true },
-    propose: ({ replicas }) => propose({ kind: 'shard', replicas }),
+    defaults: { replicaCount: defaultReplicas, shouldRebalance: true },
+    propose: ({ replicaCount: replicas }) => propose({ kind: 'shard', replicas }),
     fields: (answers) => [
       {
         label: `$(layers) ${t('Replicas')}`,
         placeholder: t('How many replicas should the new master have?'),
         choices: [...new Set([...REPLICA_COUNTS, defaultReplicas])].map((replicas) => ({
           label: localize(describeReplicaCount(replicas)),
-          value: { ...answers, replicas },
-          isCurrent: replicas === answers.replicas,
+          value: { ...answers, replicaCount: replicas },
+          isCurrent: replicas === answers.replicaCount,
         })),
       },
       {
@@ -66,8 +66,8 @@ export function askForShardAddition<Plan extends Confirmation>(
           detail: rebalance
             ? t('Slots move with their keys until all masters have the same share.')
             : t('The new master stays empty until you use Rebalance… or Move Slots…'),
-          value: { ...answers, rebalance },
-          isCurrent: rebalance === answers.rebalance,
+          value: { ...answers, shouldRebalance: rebalance },
+          isCurrent: rebalance === answers.shouldRebalance,
         })),
       },
     ],
@@ -82,7 +82,7 @@ export function askForShardAddition<Plan extends Confirmation>(
 export async function askForReplicaAddition<Plan extends Confirmation>(
   topology: TopologySnapshot,
   rowId: unknown,
-  propose: (addition: AdditionInput) => Promise<Plan>,
+  propose: (addition: NodeAdditionInput) => Promise<Plan>,
 ): Promise<Plan> {
   const shards = topologyStructure(topology).shards.flatMap(({ master, replicas }) =>
     master ? [{ master, replicas, slots: formatSlots(claimedSlotsOf(master)) }] : [],
@@ -167,7 +167,7 @@ function fieldItem<Answers>({
   };
 }
 
-const detailsItem = <Answers>({ lines }: Confirmation): PromptChoice<PromptStep<Answers>> => ({
+const detailsItem = <Answers>({ stepLines: lines }: Confirmation): PromptChoice<PromptStep<Answers>> => ({
   // A dialog, because the rows of a list would cut the commands off.
   async value(_, answers) {
     const detail = lines.map(localize).join('\n');

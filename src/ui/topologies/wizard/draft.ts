@@ -37,11 +37,12 @@ export function specWithNumberField(spec: Spec, field: string, value: number | u
 }
 
 /** The lookups that the wizard makes while it asks. None of them changes anything. */
-export interface WizardContext extends Pick<Engine, 'machines' | 'absentMachines' | 'machineFacts'> {
+export interface WizardContext
+  extends Pick<Engine, 'respondingMachineNames' | 'unreachableMachines' | 'machineFacts'> {
   /** From the user's settings. */
   readonly defaultImage: string;
   /** Whether only published ports can be reached from this machine. */
-  readonly needsHostClients: boolean;
+  readonly reachesOnlyPublishedPorts: boolean;
   listTakenNames(): Promise<readonly string[]>;
   listLocalImages(): Promise<readonly string[]>;
   /** Moves the spec's ports up until all are free. @throws Failure if there is no such range */
@@ -55,10 +56,10 @@ export async function createWizardContext(monitor: EngineMonitor): Promise<Wizar
   const engine = await monitor.connect();
   return {
     defaultImage: configuredDefaultImage(),
-    machines: engine.machines,
-    absentMachines: engine.absentMachines,
+    respondingMachineNames: engine.respondingMachineNames,
+    unreachableMachines: engine.unreachableMachines,
     machineFacts: engine.machineFacts,
-    needsHostClients: await reachesOnlyPublishedPorts(monitor),
+    reachesOnlyPublishedPorts: await reachesOnlyPublishedPorts(monitor),
     listTakenNames: () => listTakenNames(monitor, engine),
     listLocalImages: () => listLocalImages(engine),
     withFreePorts: (spec) => withFreePorts({ monitor }, spec),

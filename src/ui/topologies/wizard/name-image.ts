@@ -75,7 +75,7 @@ function imageItem(choice: ImageChoice): PromptChoice<ImageChoice> {
   return {
     value: choice,
     label: `$(package) ${choice.image}`,
-    description: choice.local ? t('on this engine') : t('will be downloaded'),
+    description: choice.isOnEngine ? t('on this engine') : t('will be downloaded'),
   };
 }
 
@@ -100,7 +100,7 @@ async function askForOtherImage(title: string, currentImage: string): Promise<st
 interface ImageChoice {
   readonly image: string;
   /** Whether the engine has it already, so that nothing is downloaded. */
-  readonly local: boolean;
+  readonly isOnEngine: boolean;
 }
 
 /** Names of related programs that are not servers. */
@@ -128,11 +128,14 @@ export function imageChoices(localImages: readonly string[], currentImage = ''):
     currentName === '' || offeredImages.has(currentName)
       ? [...offeredImages]
       : [currentName, ...offeredImages];
-  return images.map((image) => ({ image, local: localNames.has(image) }));
+  return images.map((image) => ({ image, isOnEngine: localNames.has(image) }));
 }
 
 export function sortLocalImagesFirst(choices: readonly ImageChoice[]): ImageChoice[] {
-  return [...choices.filter(({ local }) => local), ...choices.filter(({ local }) => !local)];
+  return [
+    ...choices.filter(({ isOnEngine: local }) => local),
+    ...choices.filter(({ isOnEngine: local }) => !local),
+  ];
 }
 
 /** Official images first, Redis before Valkey, then by tag from the newest version down. */

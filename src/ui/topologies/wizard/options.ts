@@ -206,7 +206,7 @@ async function portsInUseProblem(spec: Spec, field: PortField, context: WizardCo
 /** What is wrong with a spec's ports, regardless of which ports are in use; undefined if nothing is. */
 export function specPortProblem(spec: Spec, field: PortField): Text | undefined {
   if (field === 'firstPort' || spec.shape !== 'sentinel')
-    return specProblems(spec, []).find((p) => p.field === 'firstPort')?.what;
+    return specProblems(spec, []).find((p) => p.field === 'firstPort')?.message;
   const { firstSentinelPort: first, sentinels } = spec;
   if (first < 1024) return text('Enter a port number of at least 1024.');
   if (first + sentinels - 1 > 65_535) return text('The last port would be above {0}.', 65_535);
@@ -273,7 +273,7 @@ export function confirmCreationItem(
   context: WizardContext,
 ): PromptChoice<'create'> {
   const { publishOn } = settings.containers();
-  const warnings = specWarnings(spec, publishOn, machines ?? context.machines).map(
+  const warnings = specWarnings(spec, publishOn, machines ?? context.respondingMachineNames).map(
     (warning) => `$(warning) ${localize(warning)}`,
   );
   return {

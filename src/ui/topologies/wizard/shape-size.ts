@@ -24,7 +24,7 @@ import {
 import { localize, t } from '../../core/localize';
 import { draftWithShape, specWithNumberField, type WizardDraft } from './draft';
 
-export function shapeStep(needsHostClients: boolean): PromptStep<WizardDraft> {
+export function shapeStep(reachesOnlyPublishedPorts: boolean): PromptStep<WizardDraft> {
   return async (prompt, draft) => {
     const shape = await prompt.pick({
       placeholder: t('Select the kind of topology'),
@@ -33,7 +33,7 @@ export function shapeStep(needsHostClients: boolean): PromptStep<WizardDraft> {
     });
     if (shape === undefined) return undefined;
     const { spec, ...rest } = draftWithShape(draft, shape);
-    const defaultsToHostClients = needsHostClients && spec.shape !== 'replication';
+    const defaultsToHostClients = reachesOnlyPublishedPorts && spec.shape !== 'replication';
     return { ...rest, spec: defaultsToHostClients ? { clients: 'host', ...spec } : spec };
   };
 }
@@ -172,5 +172,5 @@ export function specNumberFieldStep(
 export function validateSpecFields(spec: Spec, fields: readonly string[]): ValidationMessage {
   const problems = specProblems(spec, []).filter(({ field }) => fields.includes(field));
   const error = problems.find((p) => p.severity === 'error');
-  return validationError(error?.what) ?? validationWarning(problems[0]?.what);
+  return validationError(error?.message) ?? validationWarning(problems[0]?.message);
 }

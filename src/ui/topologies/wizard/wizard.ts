@@ -53,7 +53,7 @@ export function wizardSteps(
   context: WizardContext,
   correction?: WizardCorrection,
 ): PromptStep<WizardDraft>[] {
-  return [shapeStep(context.needsHostClients), summaryStep(context, correction)];
+  return [shapeStep(context.reachesOnlyPublishedPorts), summaryStep(context, correction)];
 }
 
 type WizardSummaryField = 'name' | 'size' | 'image';
@@ -138,9 +138,13 @@ function moreOptionsItem(): PromptChoice<'more'> {
 
 /** Which machine of a Swarm gets what, and what could go wrong between them; none for a single engine. */
 function machineItems({ spec, machines }: WizardDraft, context: WizardContext): PromptChoice<'machines'>[] {
-  if (context.machines.length === 0) return [];
-  const chosenMachines = machines ?? context.machines;
-  const placement = describeNodesPerMachine(spec, chosenMachines, machines ? [] : context.absentMachines);
+  if (context.respondingMachineNames.length === 0) return [];
+  const chosenMachines = machines ?? context.respondingMachineNames;
+  const placement = describeNodesPerMachine(
+    spec,
+    chosenMachines,
+    machines ? [] : context.unreachableMachines,
+  );
   const chosenMachineFacts = context.machineFacts.filter(({ name }) => chosenMachines.includes(name));
   return [
     {
@@ -164,8 +168,11 @@ async function chooseMachines(
   draft: WizardDraft,
   context: WizardContext,
 ): Promise<WizardDraft> {
-  const currentMachines = draft.machines ?? context.machines;
-  const items = context.machines.map((label) => ({ label, picked: currentMachines.includes(label) }));
+  const currentMachines = draft.machines ?? context.respondingMachineNames;
+  const items = context.respondingMachineNames.map((label) => ({
+    label,
+    picked: currentMachines.includes(label),
+  }));
   const placeHolder = t('Select the machines that get nodes');
   const chosen = await window.showQuickPick(items, {
     title,

@@ -161,7 +161,7 @@ function checkCells(name: StateName, all: readonly Cell[], suffix: string): void
     if (changes && state.isTemporary) {
       const left = await subject.look();
       if (cell.name === 'run') expect(left, 'the next run removes it').toBeUndefined();
-      else expect(left?.temporary, 'no run will empty or remove it').toBeUndefined();
+      else expect(left?.temporaryState, 'no run will empty or remove it').toBeUndefined();
     }
     if (changes && command.changes !== 'data') await expectKeysKept(subject);
     else if (!changes) await subject.expectKeysUntouched(ABOUT_NO_TOPOLOGY.includes(cell.name));
@@ -178,7 +178,7 @@ function checkCells(name: StateName, all: readonly Cell[], suffix: string): void
   function declare(cells: readonly Cell[]): void {
     for (const cell of cells)
       test(`${cell.name}: ${cell.outcome} (${cell.shape})`, async () => {
-        const hasLeftState = state.isTemporary && !(await shared?.look())?.temporary;
+        const hasLeftState = state.isTemporary && !(await shared?.look())?.temporaryState;
         if (cell.changes || shared?.spec.shape !== cell.shape || hasLeftState) await discardShared();
         // Each wait takes ten seconds. `up` and the shared topology meet the lease of the killed process.
         stage.skipsLapse = cell.changes && cell.name !== 'up';

@@ -43,7 +43,7 @@ const namesOf = async (nodes: Promise<readonly { name: string }[]>) => (await no
 
 /** The number of nodes that it is meant to have: a node whose volume was removed has been given up. */
 async function plannedNodes(subject: Subject): Promise<number> {
-  const { state, nodes = [], missing } = (await subject.look()) ?? {};
+  const { state, nodes = [], missingParts: missing } = (await subject.look()) ?? {};
   return state === 'complete' ? nodes.length + (missing?.nodes.length ?? 0) : nodeCount(subject.spec);
 }
 
@@ -57,7 +57,7 @@ async function expectServing(subject: Subject): Promise<void> {
   await subject.expectKeys(keys);
 }
 
-const savedBackups = async ({ fixture }: Stage) => (await listBackups(await fixture.engine())).saved;
+const savedBackups = async ({ fixture }: Stage) => (await listBackups(await fixture.engine())).completed;
 
 /** A command that prints something about a topology. */
 const printing = (
@@ -285,7 +285,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     needsDocker: true,
     use: (subject) => ({
       run: ['partition', subject.argument, subject.replica(0)],
-      effect: async () => expect((await subject.look())?.partition?.nodes).toHaveLength(1),
+      effect: async () => expect((await subject.look())?.partition?.cutOffNodeIds).toHaveLength(1),
     }),
   },
   heal: {

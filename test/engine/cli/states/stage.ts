@@ -128,7 +128,7 @@ export class Stage {
     const { monitor } = this.fixture;
     await this.#hand?.dispose();
     this.#hand = undefined;
-    await monitor.relist();
+    await monitor.relistTopologies();
     for (const { id, name } of monitor.store.topologies)
       if (this.#present.includes(name)) await removeTopologyResources(await this.fixture.engine(), id);
     this.#present = [];
@@ -137,7 +137,7 @@ export class Stage {
   async dispose(): Promise<void> {
     await this.clear();
     const engine = await this.fixture.engine();
-    for (const { id, topology } of (await listBackups(engine)).saved)
+    for (const { id, topology } of (await listBackups(engine)).completed)
       if (this.#names.has(topology.name)) await deleteBackup(engine, id);
     await this.fixture.dispose();
     rmSync(this.folder, { recursive: true });

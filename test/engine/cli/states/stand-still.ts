@@ -22,7 +22,7 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
   const isLast = (what: Text): boolean => render(what).includes(lastStep);
   const doomed = {
     signal: NEVER_ABORTED,
-    step: (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL'),
+    reportStep: (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL'),
   };
   if (job === 'frozen-heal') {
     let hasStopped = false;
@@ -32,7 +32,10 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
       writeSync(1, 'stopping\n');
       process.kill(process.pid, 'SIGSTOP');
     };
-    await (await proposeHeal(app, await readTopology(app, subject))).run({ signal: NEVER_ABORTED, step });
+    await (await proposeHeal(app, await readTopology(app, subject))).run({
+      signal: NEVER_ABORTED,
+      reportStep: step,
+    });
     if (hasStopped) process.exit(0);
   } else if (job === 'create') await setUpTopology(app, JSON.parse(subject), undefined, doomed);
   else if (job === 'partition')
@@ -40,11 +43,11 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
   else if (job === 'heal') await (await proposeHeal(app, await readTopology(app, subject))).run(doomed);
   else {
     const topology = await readTopology(app, subject);
-    const { saved } = await listBackups(await app.monitor.connect());
+    const { completed: saved } = await listBackups(await app.monitor.connect());
     let isThere = false;
     await restoreTopology(app, selectBackup(saved, backup), topology, {
       signal: NEVER_ABORTED,
-      step(what) {
+      reportStep(what) {
         isThere ||= isLast(what);
       },
       async assertLockHeld() {

@@ -5,7 +5,7 @@ import { defaultSpec, type Spec, type TopologyShape } from '../../../../src/core
 import { findNodeByName, requireContainer } from '../../../../src/core/model/topology';
 import { createHeadlessApplication } from '../../../../src/features';
 import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { start } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { mustRun } from './in-process';
@@ -224,7 +224,7 @@ export const STATES: Readonly<Record<StateName, State>> = {
       const { name, firstPort, ...ports } = await stage.spec(shape);
       const more = 'firstSentinelPort' in ports && { firstSentinelPort: ports.firstSentinelPort };
       const spec = {
-        ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], name, IMAGE),
+        ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], name, IMAGE),
         firstPort,
         ...more,
       } as Spec;

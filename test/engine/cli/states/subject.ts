@@ -46,7 +46,7 @@ export class Subject {
   }
 
   async look(): Promise<TopologySnapshot | undefined> {
-    await this.monitor.relist();
+    await this.monitor.relistTopologies();
     return this.#listed && this.monitor.queryNodes(this.#listed.id);
   }
 
@@ -68,7 +68,7 @@ export class Subject {
 
   /** Differs as soon as a container was created, removed, started or stopped. */
   async containers(): Promise<string[]> {
-    await this.monitor.relist();
+    await this.monitor.relistTopologies();
     return (this.#listed?.nodes ?? []).map(
       ({ name, container }) => `${name} ${container?.state} ${container?.id}`,
     );

@@ -34,7 +34,7 @@ const lineOf = ({ what, details = [] }: Pick<ActivityEntry, 'what' | 'details'>)
 
 /** Every entry and step, each with its details. */
 const lines = (): string[] =>
-  activityLogs.latest(t.id, 200).flatMap((entry) => [entry, ...(entry.steps ?? [])].map(lineOf));
+  activityLogs.latestEntries(t.id, 200).flatMap((entry) => [entry, ...(entry.steps ?? [])].map(lineOf));
 
 const told = (line: string | RegExp, timeout = 20_000): Promise<void> =>
   expect
@@ -63,7 +63,12 @@ const kill = async (one: NodeSnapshot): Promise<unknown> => (await container(one
 async function writeUnseen(master: NodeSnapshot, kilobytes: number): Promise<void> {
   const script = `for i=1,${kilobytes} do redis.call('SET','pad',string.rep('x',1000)) end`;
   const connection = await fixture.monitor.connectionTo(master.id);
-  await connection.batch([['MULTI'], ['CLIENT', 'KILL', 'TYPE', 'replica'], ['EVAL', script, '0'], ['EXEC']]);
+  await connection.runAllSettled([
+    ['MULTI'],
+    ['CLIENT', 'KILL', 'TYPE', 'replica'],
+    ['EVAL', script, '0'],
+    ['EXEC'],
+  ]);
 }
 
 const ORDER = 'The lowest replica-priority wins, then the greatest offset, then the smallest run id.';
@@ -97,9 +102,9 @@ onServers('redis:8.8', (image) => {
 
     // A replica that was a master for a moment has a history of its own. Through a file, the size is logged.
     await fixture.run(master, 'CONFIG', 'SET', 'repl-diskless-sync', 'no');
-    const { replication } = other.answer as Extract<NodeSnapshot['answer'], { kind: 'data' }>;
+    const { replication } = other.pollResult as Extract<NodeSnapshot['pollResult'], { kind: 'data' }>;
     if (replication.role !== 'replica') throw new Error('no replica');
-    await (await fixture.monitor.connectionTo(other.id)).batch([
+    await (await fixture.monitor.connectionTo(other.id)).runAllSettled([
       ['REPLICAOF', 'NO', 'ONE'],
       ['REPLICAOF', replication.masterHost, `${replication.masterPort}`],
     ]);
@@ -158,7 +163,8 @@ onServers('redis:8.8', (image) => {
     tags: ['release'],
   }, async () => {
     const { master, replicas } = await watch('sentinel', image, quickFailover(2000));
-    const runIdOf = ({ answer }: NodeSnapshot): string => ('server' in answer ? answer.server.runId : '');
+    const runIdOf = ({ pollResult }: NodeSnapshot): string =>
+      'server' in pollResult ? pollResult.server.runId : '';
     const [first, second] = replicas.toSorted((a, b) => (runIdOf(a) < runIdOf(b) ? -1 : 1));
     // It answers us, but not the sentinels.
     await fixture.run(master, 'ACL', 'SETUSER', 'default', '-ping', '-publish');
@@ -179,7 +185,7 @@ onServers('redis:8.8', (image) => {
     );
     const attempts = (): number[] =>
       activityLogs
-        .latest(t.id, 200)
+        .latestEntries(t.id, 200)
         .flatMap(({ at, steps = [] }) =>
           steps.flatMap((step) => (/voted for/.test(lineOf(step)) ? at + step.offsetMs : [])),
         );
@@ -235,6 +241,6 @@ onServers('redis:8.8', (image) => {
       `${replica.name} wins the election with 2 of 3 votes, at rank 0 | ${needs} | Rank 0 means that it knew of no replica with a greater offset.`,
     );
     await told(RegExp(`^a majority of the masters agree that ${master.name} is down \\(FAIL\\)`));
-    expect(activityLogs.latest(t.id, 200).filter(({ takeover }) => takeover)).toHaveLength(1);
+    expect(activityLogs.latestEntries(t.id, 200).filter(({ takeover }) => takeover)).toHaveLength(1);
   });
 });

@@ -32,7 +32,7 @@ afterEach(() => {
 });
 
 const words = (entry: ActivityEntry | undefined) => (entry?.steps ?? []).map((s) => render(s.what));
-const failovers = (id: string) => activityLogs.latest(id, 200).filter((e) => e.kind === 'failover');
+const failovers = (id: string) => activityLogs.latestEntries(id, 200).filter((e) => e.kind === 'failover');
 
 /** That the steps that match come in this order. */
 function expectOrder(steps: readonly string[], patterns: readonly RegExp[]): void {
@@ -55,7 +55,7 @@ const listenersOf = async (sentinel: NodeSnapshot): Promise<number> =>
 
 /** The connections to the sentinels are made when somebody looks, and what they publish before that is missed. */
 async function sentinelsAreHeard({ nodes }: TopologySnapshot): Promise<void> {
-  for (const sentinel of nodes.filter(({ intended }) => intended === 'sentinel'))
+  for (const sentinel of nodes.filter(({ intendedRole: intended }) => intended === 'sentinel'))
     await expect.poll(() => listenersOf(sentinel)).toBe(1);
 }
 
@@ -134,7 +134,7 @@ test('events from the engine and the sentinels appear in the activity at once', 
   const late: number[] = [];
   const seen = new Map<string, number>();
   const end = activityLogs.onChange(() => {
-    for (const e of activityLogs.latest(t.id, 10)) {
+    for (const e of activityLogs.latestEntries(t.id, 10)) {
       const key = `${e.id} ${render(e.what)}`;
       if (seen.has(key)) continue;
       seen.set(key, Date.now());
@@ -145,7 +145,7 @@ test('events from the engine and the sentinels appear in the activity at once', 
   const endEvents = fixture.monitor.onEvent((e) => events.push(e));
   const replica = node(t, (n) => observedRole(n) === 'replica');
   const told = (what: string) => () =>
-    activityLogs.latest(t.id, 20).filter((e) => render(e.what) === `${replica.name} ${what}`).length;
+    activityLogs.latestEntries(t.id, 20).filter((e) => render(e.what) === `${replica.name} ${what}`).length;
   // The bound is for a machine that is not busy with other tests: the best of a few counts, and none may be lost.
   for (let round = 1; round <= 4; round++) {
     await pauseNodes({ monitor: fixture.monitor, operation: work() }, [replica.id]);
@@ -156,11 +156,11 @@ test('events from the engine and the sentinels appear in the activity at once', 
   expect(Math.min(...late)).toBeLessThan(300);
   expect(events.length).toBeGreaterThan(1);
   // A sentinel publishes a word that nobody has words for: from there to the activity.
-  const sentinel = node(t, (n) => n.intended === 'sentinel');
+  const sentinel = node(t, (n) => n.intendedRole === 'sentinel');
   await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '15000');
   await fixture.run(sentinel, 'SENTINEL', 'RESET', t.name);
   await eventually(
-    () => activityLogs.latest(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
+    () => activityLogs.latestEntries(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
     10_000,
     'reset is told',
   );

@@ -15,7 +15,7 @@ import {
   sentinelViewsOf,
 } from '../../../../src/core/model/topology';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
-import { removePartition } from '../../../../src/topologies/partition/cut';
+import { removePartition } from '../../../../src/topologies/partition/cut-off-nodes';
 import { proposePartition } from '../../../../src/topologies/partition/partition';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { runOperation } from '../../../../src/topologies/run-operation';
@@ -87,7 +87,7 @@ async function watched(shape: TopologyShape, image: string, changes = QUICK[shap
   const replicas = replicasOf(created);
   const reports = () =>
     lab.app.activity
-      .latest(id, 500)
+      .latestEntries(id, 500)
       .filter(({ details, what }) => details && /acknowledged|unknown|empty/.test(render(what)));
   const now = (one: NodeSnapshot) => node(lab.get(id), (other) => other.id === one.id);
   return {
@@ -134,7 +134,7 @@ async function splitBrain(shape: TopologyShape, image: string, changes?: Partial
   await proposePartition(lab.app, lab.get(id), [master.id]).run(work());
   if (shape === 'replication' && replicas[0]) await lab.run(replicas[0], 'REPLICAOF', 'NO', 'ONE');
   const heir = await topology.heir();
-  await lab.see(id, 'the live count', 20_000, () => (now(master).soleWrites?.least ?? 0) >= 30);
+  await lab.see(id, 'the live count', 20_000, () => (now(master).unreplicatedWrites?.least ?? 0) >= 30);
   expect(topology.reports()).toEqual([]);
   return { ...topology, ledger, heir };
 }
@@ -153,7 +153,7 @@ async function expectSplitBrain(
   expect(entry).toMatchObject({ loss: 'new', severity: 'error', nodes: [master.id] });
   expect(explanation(entry)).toMatch(why);
   expectFigure(entry, await ledger.lostOn(heir));
-  expect(now(master).soleWrites).toBeUndefined();
+  expect(now(master).unreplicatedWrites).toBeUndefined();
 }
 
 testRows<[TopologyShape, string, RegExp]>([
@@ -257,7 +257,7 @@ test('a heal by another process is reported with its backup, in the header too',
 
 test('a window knows the backups of another’s operation by the time that it sees it end', async () => {
   const { id } = await watched('replication', 'redis:8.0');
-  await otherWindow.monitor.relist();
+  await otherWindow.monitor.relistTopologies();
   const topology = otherWindow.get(id);
   onTestFinished(() => deleteBackupsOf(otherWindow.app, topology));
   const isRunning = (): boolean =>
@@ -266,7 +266,7 @@ test('a window knows the backups of another’s operation by the time that it se
   await runOperation(
     otherWindow.app,
     topology,
-    { progressTitle: text('Saving'), effects: {} },
+    { progressTitle: text('Saving'), intendedEffects: {} },
     work(),
     async (own) => {
       await lab.see(id, 'the operation', 20_000, isRunning);

@@ -26,7 +26,7 @@ test('what happened to one topology is not in the activity of another that was s
   ];
   expect(await runNodeAction(app, 'start', chosen, work())).toHaveLength(1);
   const told = ({ id }: TopologySnapshot) =>
-    app.activity.latest(id, 20).flatMap(({ what, severity }) => {
+    app.activity.latestEntries(id, 20).flatMap(({ what, severity }) => {
       const entry = render(what);
       return entry.startsWith('Started') ? [[severity, entry]] : [];
     });

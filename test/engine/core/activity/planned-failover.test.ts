@@ -21,7 +21,7 @@ describeRows<[TopologyShape]>([['sentinel'], forRelease(['replication']), forRel
     test('a planned failover is one entry, from its request on and with each step once, wherever it was asked for', async () => {
       const { id } = await lab.create(await lab.spec(shape, 'redis:8.0'));
       const replica = () => node(lab.get(id), (one) => observedRole(one) === 'replica');
-      const entries = (): readonly ActivityEntry[] => app.activity.latest(id, 200);
+      const entries = (): readonly ActivityEntry[] => app.activity.latestEntries(id, 200);
       await lab.expectHealthy(id);
       lab.monitor.setViewing('test', id);
 

@@ -81,7 +81,7 @@ const standStill = (ms: number): unknown => Atomics.wait(new Int32Array(new Shar
 const isHealthy = (topology: TopologySnapshot): boolean => topologyHealth(topology).level === 'ok';
 
 async function play(id: string, { action, role, place }: Move, choose: ReturnType<typeof chooser>) {
-  const { nodes, shape } = await lab.monitor.query(id, { retry: true });
+  const { nodes, shape } = await lab.monitor.queryNodesOrThrow(id, { retry: true });
   const victim = choose(nodes.filter((one) => observedRole(one) === role));
   const others = nodes.filter((one) => one !== victim && one.shard === victim.shard);
   if (action === 'failover') {
@@ -91,7 +91,7 @@ async function play(id: string, { action, role, place }: Move, choose: ReturnTyp
   }
   await act(action, id, victim, place);
   // Reads the command line's entry now, and not at a random time within the next seconds.
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   if (role === 'master' && shape === 'replication') await promote(id, choose(others), place);
   else standStill(choose([0, 2500, 5000]));
   if (role === 'master')
@@ -127,7 +127,7 @@ testRows<[TopologyShape, number, number]>([
     const { id } = await lab.create(await lab.spec(shape, 'redis:8.0', SETTINGS[shape]));
     const settled = () => lab.see(id, 'healthy', PATIENCE_MS, isHealthy);
     await settled();
-    for (const sentinel of lab.get(id).nodes.filter(({ intended }) => intended === 'sentinel'))
+    for (const sentinel of lab.get(id).nodes.filter(({ intendedRole: intended }) => intended === 'sentinel'))
       await expect
         .poll(() => lab.run(sentinel, 'CLIENT', 'LIST'), { timeout: PATIENCE_MS })
         .toMatch(/ psub=2/);
@@ -145,13 +145,13 @@ testRows<[TopologyShape, number, number]>([
     moves.push({ action: 'kill', role: 'master', place: 'command line' });
     for (const move of moves) {
       await play(id, move, choose);
-      await lab.monitor.query(id, { relist: true });
+      await lab.monitor.queryNodesOrThrow(id, { relist: true });
       await settled();
     }
 
-    const entries = () => app.activity.latest(id, 2000).filter(({ at }) => at >= since);
+    const entries = () => app.activity.latestEntries(id, 2000).filter(({ at }) => at >= since);
     const faults = async (): Promise<string[]> => {
-      await app.sessions.main.flush();
+      await app.engineSessions.main.flush();
       const facts = [...events, ...(await logsOf(lab.get(id)))].filter(({ at }) => at >= since);
       facts.sort((a, b) => a.at - b.at);
       const found = [

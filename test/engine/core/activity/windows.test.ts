@@ -35,7 +35,7 @@ async function openWindow(topologyId: string, monitor = new Fixture().monitor): 
 }
 
 const entriesIn = (app: ClosableApplication, { id }: TopologySnapshot): readonly ActivityEntry[] =>
-  app.activity.latest(id, 200);
+  app.activity.latestEntries(id, 200);
 const toldIn = (app: ClosableApplication, topology: TopologySnapshot): string[] =>
   entriesIn(app, topology).map(({ what }) => render(what));
 
@@ -63,7 +63,7 @@ test('what windows write at the same time is kept, in one volume after the next 
       said.push(`${round}: window ${i}`);
       say(app, topology, text('{0}: window {1}', round, i));
     }
-    await Promise.all(apps.map((app) => app.sessions.main.flush()));
+    await Promise.all(apps.map((app) => app.engineSessions.main.flush()));
   }
   const [first] = apps;
   // What nobody here can read stays as it is.
@@ -71,14 +71,14 @@ test('what windows write at the same time is kept, in one volume after the next 
   const labels = { [LABEL.activity]: topology.id, [LABEL.activityEntries]: 'words of a newer version' };
   await createVolume(await fixture.engine(), { name: newer, labels });
   say(first, topology, text('the last'));
-  await first?.sessions.main.flush();
+  await first?.engineSessions.main.flush();
   expect(await volumesOf(topology)).toEqual([newer, expect.stringContaining('-activity-')]);
   const later = await openWindow(topology.id);
   await see(later, topology, 'the last');
   expect(toldIn(later, topology).sort()).toEqual([...said, 'the last'].sort());
   await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   // A window can begin to write about the removal at any moment, and then takes its volume back.
-  await Promise.all([...windows].map((app) => app.sessions.main.flush()));
+  await Promise.all([...windows].map((app) => app.engineSessions.main.flush()));
   await expect.poll(() => volumesOf(topology), { timeout: 15_000 }).toEqual([]);
 });
 
@@ -91,12 +91,12 @@ test('a write that is under way is awaited, and leaves no volume if its topology
   const beginWriting = async (what: Text) => {
     const before = relay.intercepted;
     say(app, topology, what);
-    void app.sessions.main.flush();
+    void app.engineSessions.main.flush();
     await expect.poll(() => relay.intercepted).toBeGreaterThan(before);
   };
 
   await beginWriting(text('the first'));
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   expect.soft(await volumesOf(topology)).toHaveLength(1);
 
   await beginWriting(text('the second'));
@@ -104,7 +104,7 @@ test('a write that is under way is awaited, and leaves no volume if its topology
   // The window hears of the removal no sooner than its volume is created.
   relay.standStill(Promise.all([removal, setTimeout(1000)]));
   await removal;
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   expect(await volumesOf(topology)).toEqual([]);
   await app.close();
   windows.delete(app);
@@ -126,7 +126,7 @@ test('a drill and an operation are in other windows too, once, also after their 
 
   // It dies: nothing is written any more.
   windows.delete(first);
-  first.sessions.dispose();
+  first.engineSessions.dispose();
   const third = await openWindow(topology.id);
   await see(third, topology, `Stopped ${replica.name}`);
   expect(entriesIn(third, topology).filter(({ drill }) => drill)).toEqual([drilled]);
@@ -138,7 +138,7 @@ test('while nothing happens, windows that poll and read each other’s entries w
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const first = await openWindow(topology.id);
   say(first, topology, text('the only entry'));
-  await first.sessions.main.flush();
+  await first.engineSessions.main.flush();
   const volumes = await volumesOf(topology);
   expect(volumes).toHaveLength(1);
   const second = await openWindow(topology.id);
@@ -146,7 +146,7 @@ test('while nothing happens, windows that poll and read each other’s entries w
   for (const app of [second, first, second, first]) {
     await app.monitor.queryNodes(topology.id);
     // Writes at once whatever the window would write within the next seconds.
-    await app.sessions.main.flush();
+    await app.engineSessions.main.flush();
   }
   expect(await volumesOf(topology)).toEqual(volumes);
 });
@@ -158,7 +158,7 @@ test('what happens while the engine is away is written when it is back', { tags:
   const app = await openWindow(topology.id, relay.monitor());
   relay.shut();
   say(app, topology, text('it is away'));
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   expect(await volumesOf(topology)).toEqual([]);
   relay.reopen();
   await see(await openWindow(topology.id), topology, 'it is away');
@@ -172,7 +172,7 @@ test('a failover that several windows have watched is one entry', { tags: ['rele
   const topology = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', quickFailover(3000)));
   const apps = [await openWindow(topology.id), await openWindow(topology.id)];
   // The connections to the sentinels are made when somebody looks.
-  for (const sentinel of topology.nodes.filter((n) => n.intended === 'sentinel')) {
+  for (const sentinel of topology.nodes.filter((n) => n.intendedRole === 'sentinel')) {
     const subscribers = async () =>
       String(await fixture.run(sentinel, 'CLIENT', 'LIST')).match(/ psub=[1-9]/g)?.length ?? 0;
     await expect.poll(subscribers).toBeGreaterThanOrEqual(apps.length);
@@ -188,7 +188,7 @@ test('a failover that several windows have watched is one entry', { tags: ['rele
         entriesIn(app, topology).flatMap(({ steps = [] }) => steps.map(({ what }) => render(what)));
       await expect.poll(steps, { timeout: 30_000 }).toContainEqual(expect.stringMatching(awaited));
       say(app, topology, text('a reason to write'));
-      await app.sessions.main.flush();
+      await app.engineSessions.main.flush();
     }
   const later = await openWindow(topology.id);
   await see(later, topology, `${old.name} → `);

@@ -141,8 +141,12 @@ test('the list is read whatever the labels say', async () => {
   const garbage = await lab.container('garbage', ['true'], {
     labels: { [LABEL.topology]: lab.topology, [LABEL.port]: '99999999', [LABEL.spec]: '{"' },
   });
-  expect((await rowOf(sound)).labels).toMatchObject({ topology: lab.topology, role: 'master', port: 6379 });
-  expect((await rowOf(garbage)).labels).toBeUndefined();
+  expect((await rowOf(sound)).nodeLabels).toMatchObject({
+    topology: lab.topology,
+    role: 'master',
+    port: 6379,
+  });
+  expect((await rowOf(garbage)).nodeLabels).toBeUndefined();
   expect((await rowOf(garbage)).rawLabels[LABEL.topology]).toBe(lab.topology);
   expect(Math.abs((await rowOf(sound)).createdAt - Date.now())).toBeLessThan(60_000);
 });
@@ -296,20 +300,24 @@ test('an abort while the engine makes a container leaves no volume either', asyn
 test('a published port counts as taken, even if its container is stopped', async () => {
   const port = 23_971;
   expect(await isHostPortFree(port)).toBe(true);
-  const id = await lab.container('port', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
+  const id = await lab.container('port', ['sleep 600'], { publishedPorts: [{ port, hostIp: '127.0.0.1' }] });
   expect(await listTakenPorts(lab.engine)).toContain(port);
   await startContainer(lab.engine, id);
   expect(await listTakenPorts(lab.engine)).toContain(port);
   expect(await isHostPortFree(port)).toBe(false);
   const inUse = lab.onPodman ? 'address already in use' : 'port is already allocated';
-  const second = await lab.container('port2', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
+  const second = await lab.container('port2', ['sleep 600'], {
+    publishedPorts: [{ port, hostIp: '127.0.0.1' }],
+  });
   await expect(startContainer(lab.engine, second)).rejects.toMatchObject({
     name: 'Failure',
     why: expect.stringContaining(inUse),
     remedies: expect.arrayContaining(['choosePorts']),
   });
   // The ports of a server that exists cannot be changed.
-  const server = await lab.container('port3', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
+  const server = await lab.container('port3', ['sleep 600'], {
+    publishedPorts: [{ port, hostIp: '127.0.0.1' }],
+  });
   for (const attempt of ['first', 'second'])
     await expect(startServerContainer(lab.engine, server), attempt).rejects.toMatchObject({
       why: expect.stringContaining(inUse),

@@ -9,7 +9,7 @@ import { startContainer, stopContainer } from '../../../../src/core/docker/conta
 import { followLogs } from '../../../../src/core/docker/containers/logs';
 import { engineConnectionProblemOf } from '../../../../src/core/docker/engine-errors';
 import { type EngineEvent, watchEngineEvents } from '../../../../src/core/docker/events';
-import { execInContainer, openExec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer, openExecStream } from '../../../../src/core/docker/exec/exec';
 import { RESTORE_VOLUME_PREFIX } from '../../../../src/core/docker/records/restore-records';
 import { Wire } from '../../../lab/engines/wire';
 import { type Lab, openLab } from './lab';
@@ -127,7 +127,7 @@ test('when an engine stops responding, pending calls fail, and the watch reconne
   await until(() => connected > 0);
   const id = await lab.container('silence');
   await startContainer(lab.engine, id);
-  const open = await openExec(engine, id, ['cat']);
+  const open = await openExecStream(engine, id, ['cat']);
   const broken = once(open.resume(), 'error');
   const log = followLogs(engine, id, { tail: 1, onData: () => {}, onEnd: () => {} });
   const failed = expect(log).rejects.toMatchObject({ why: 'no reply within 1 s' });

@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
-import { execInContainer, openExec, openExecTunnel } from '../../../../src/core/docker/exec/exec';
+import { execInContainer, openExecStream, openExecTunnel } from '../../../../src/core/docker/exec/exec';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { dialServer } from '../../../../src/core/redis/dial';
 import { type Lab, openLab } from './lab';
@@ -134,7 +134,7 @@ test('a tunnel by bash, where there is no nc, notices the end of either side', a
 });
 
 test('a stream to a missing program fails with the engine’s error message', async () => {
-  const stream = await openExec(lab.engine, id, ['no-such-program']);
+  const stream = await openExecStream(lab.engine, id, ['no-such-program']);
   stream.resume();
   const error = await new Promise<Error>((resolve) => stream.once('error', resolve));
   expect(error).toMatchObject({
@@ -144,7 +144,7 @@ test('a stream to a missing program fails with the engine’s error message', as
 });
 
 test('after its input is closed, the program’s whole output still arrives', async () => {
-  const stream = await openExec(lab.engine, id, ['sh', '-c', 'wc -c; echo words >&2']);
+  const stream = await openExecStream(lab.engine, id, ['sh', '-c', 'wc -c; echo words >&2']);
   stream.end(Buffer.alloc(300_000));
   let said = '';
   for await (const chunk of stream) said += chunk;
@@ -162,7 +162,7 @@ test('a tunnel into a container that does not run is a failure', async () => {
 test('a server in a stopped container is reported as that, without the details of the tunnel', async () => {
   const stopped = await lab.container('unreachable');
   const tunnel = () => openExecTunnel(lab.engine, stopped, 6379);
-  await expect(dialServer({ key: stopped, name: 'a', openTunnel: tunnel })).rejects.toMatchObject({
+  await expect(dialServer({ routesKey: stopped, name: 'a', openTunnel: tunnel })).rejects.toMatchObject({
     message: `container ${stopped.slice(0, 12)} is not running`,
   });
 });

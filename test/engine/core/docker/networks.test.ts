@@ -2,7 +2,7 @@
 // @module-tag prefer-docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
-import { allowsFixedAddress } from '../../../../src/core/docker/containers/helper-container';
+import { allowsStaticAddress } from '../../../../src/core/docker/containers/helper-container';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import {
   createTopologyNetwork,
@@ -99,7 +99,7 @@ test('Docker allows no fixed address in its default network, and before 29.1 onl
   const network = await create('chosen');
   await engine.docker.createNetwork({ Name: lab.name('given'), Labels: lab.labels });
   const given = await readNetworkAddresses(engine, lab.name('given'));
-  const allowed = (name: string, address: string) => allowsFixedAddress(engine, IMAGE, { name, address });
+  const allowed = (name: string, address: string) => allowsStaticAddress(engine, IMAGE, { name, address });
   expect(await allowed(network.name, createSubnetAddressLookup(network.subnet, network.gateway)(4))).toBe(
     true,
   );

@@ -10,7 +10,7 @@ import { engineConnectionProblemOf } from '../../../../src/core/docker/engine-er
 import { execInContainer, openExecTunnel } from '../../../../src/core/docker/exec/exec';
 import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { observedRole } from '../../../../src/core/model/topology';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { SSH_ALIAS, Sshd } from '../../../lab/engines/sshd';
@@ -61,7 +61,7 @@ async function openTunnels(engine: Engine): Promise<Duplex[]> {
 
 test('API calls, file transfers, execs and tunnels share one ssh login', async () => {
   const engine = createEngineClient(endpointOver(sshd.port));
-  expect(engine).toMatchObject({ portHost: SSH_ALIAS, local: false });
+  expect(engine).toMatchObject({ portHost: SSH_ALIAS, isLocal: false });
   await pingEngine(engine);
   await writeContainerFiles(engine, id, '/data', [{ path: 'a', content: 'b', mode: 0o600, uid: 0, gid: 0 }]);
   expect((await readContainerFile(engine, id, '/data/a'))?.toString()).toBe('b');
@@ -150,11 +150,11 @@ test('a failed connection gives ssh’s error message as the reason', async () =
 test('when the ssh connection breaks, all its tunnels close, and the engine is reconnected automatically', {
   tags: ['release'],
 }, async () => {
-  const monitor = createMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
+  const monitor = createEngineMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
   const engine = await monitor.connect();
   const told: string[] = [];
   monitor.store.subscribe(() => {
-    const { engine: status } = monitor.store;
+    const { engineStatus: status } = monitor.store;
     told.push(status.kind === 'unavailable' ? (status.failure.why ?? '') : status.kind);
   });
   const tunnels = await openTunnels(engine);
@@ -164,16 +164,16 @@ test('when the ssh connection breaks, all its tunnels close, and the engine is r
   await expect
     .poll(() => told.join('\n'), { timeout: 5000 })
     .toMatch(/closed by remote host|Connection reset|Broken pipe/);
-  await expect.poll(() => monitor.store.engine.kind, { timeout: 20_000 }).toBe('ready');
+  await expect.poll(() => monitor.store.engineStatus.kind, { timeout: 20_000 }).toBe('ready');
   expect(await openTunnels(await monitor.connect())).toHaveLength(TUNNELS);
   monitor.dispose();
 });
 
 test('a silent connection is noticed, and another one made', { tags: ['release'] }, async () => {
-  const monitor = createMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
+  const monitor = createEngineMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
   await monitor.connect();
   wire.silence();
-  const status = () => monitor.store.engine;
+  const status = () => monitor.store.engineStatus;
   await expect.poll(() => status().kind, { timeout: 45_000, interval: 20 }).toBe('unavailable');
   expect(status()).toMatchObject({ failure: { why: expect.stringMatching(/^no reply within/) } });
   await expect.poll(() => status().kind, { timeout: 20_000 }).toBe('ready');

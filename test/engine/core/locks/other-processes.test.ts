@@ -41,7 +41,7 @@ test('up finishes a creation that stands still, and the creator deletes nothing 
   const { name, firstPort } = await fixture.spec('replication', 'redis:8.0');
   const up = ['up', name, '--image', 'redis:8.0', '--replicas', '1', '--port', String(firstPort)];
   const creator = await interrupted('SIGSTOP', 'Connecting', ...up);
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   fixture.adopt(findCreatedTopology(fixture.monitor, name)?.id ?? '');
   await succeed(...up);
   await succeed('cli', name, 'SET', 'order', '1');

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { setAsideContainerName } from '../../../../src/core/docker/containers/container-row';
+import { replacedContainerName } from '../../../../src/core/docker/containers/container-row';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
@@ -72,7 +72,7 @@ test('a topology stays locked after its containers were replaced, and its neighb
 test('a container that a repair has set aside under another name stays locked', async () => {
   await repairing(async (operation) => {
     await replace(operation);
-    const aside = setAsideContainerName('a', containerId());
+    const aside = replacedContainerName('a', containerId());
     await hand.docker('rename', hand.name('a'), hand.name(aside));
     await expect(inNewWindow(aside)).rejects.toThrow('is busy: Repairing');
   });

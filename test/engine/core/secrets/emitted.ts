@@ -63,7 +63,7 @@ export async function givenAway(fixture: Fixture, topology: TopologySnapshot): P
     ...files.map((file) => file.content),
     generateShellScript(blueprint, render),
     ...ways.flatMap((info) => [
-      ...CONNECTION_CODE_GENERATORS.map((client) => client.code(info)),
+      ...CONNECTION_CODE_GENERATORS.map((client) => client.generateCode(info)),
       JSON.stringify(clientEnvironmentOf(info)),
     ]),
     formatTopologyFile(currentSpecOf(topology)),

@@ -11,7 +11,9 @@ import type { Fixture } from '../../../fixtures/fixture';
  * split into lines so that they are found both as base64 without line breaks and as text with escaped ones.
  */
 export async function secretsOf(fixture: Fixture, topology: TopologySnapshot): Promise<string[]> {
-  const { password, users }: TopologySecrets = await fixture.monitor.credentials.secretsOf(topology.id);
+  const { password, userPasswords: users }: TopologySecrets = await fixture.monitor.credentials.secretsOf(
+    topology.id,
+  );
   const words = [...(password === undefined ? [] : [password]), ...Object.values(users ?? {})];
   const hashes = words.map((word) => createHash('sha256').update(word).digest('hex'));
   return [...words, ...hashes, ...(await keyLines(fixture, topology))];

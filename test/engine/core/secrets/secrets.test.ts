@@ -46,25 +46,30 @@ const session = new EngineSession(
 );
 const { history, activity, diagnostics } = session;
 const context: Application = {
-  features: FEATURES,
-  forEngineHosting: () => context,
+  featureHooks: FEATURES,
+  contextForEngineOf: () => context,
   monitor: fixture.monitor,
   diagnostics,
-  sessions: new EngineSessions(() => session),
+  engineSessions: new EngineSessions(() => session),
   version: '1.0.0',
 } as unknown as Application;
 afterAll(() => fixture.dispose());
 
 /** What a page is sent from now on, and what is kept of it on the engine. */
 function watched(id: string) {
-  const feed = new DashboardMessageFeed(() => ({}), { history, activity, migrations, findings: diagnostics });
+  const feed = new DashboardMessageFeed(() => ({}), {
+    history,
+    activity,
+    migrations,
+    diagnoser: diagnostics,
+  });
   const messages: string[] = [];
   const tell = () => {
-    const { engine, listed } = fixture.monitor.store;
+    const { engineStatus: engine, hasBeenListed: listed } = fixture.monitor.store;
     const seen = {
       topology: fixture.monitor.store.get(id),
       areContainersListed: listed,
-      engine,
+      engineStatus: engine,
       now: Date.now(),
     };
     messages.push(...feed.nextMessages(seen).map((message) => JSON.stringify(message)));
@@ -92,7 +97,7 @@ async function live(id: string, shape: TopologyShape, steps: ReturnType<typeof w
   const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
   await addNodes(
     { monitor: fixture.monitor, operation: steps },
-    await prepareNodeAddition(fixture.monitor, id, { kind: 'replica', of: now.id }),
+    await prepareNodeAddition(fixture.monitor, id, { kind: 'replica', masterId: now.id }),
   );
   if (shape === 'cluster') {
     const [from, to] = [master(fixture.get(id), 1), master(fixture.get(id), 2)];
@@ -144,11 +149,15 @@ async function expectNoSecretEmitted(
     processes: [...running, ...processes()],
     documents: await documents(fixture, topology),
     tools: [
-      await listTool.invoke(context, {}, { operation: { signal, step() {} }, resolveKeyConflict: leave }),
+      await listTool.invoke(
+        context,
+        {},
+        { operation: { signal, reportStep() {} }, resolveKeyConflict: leave },
+      ),
       await readTopologyTool.invoke(
         context,
         { topology: spec.name },
-        { operation: { signal, step() {} }, resolveKeyConflict: leave },
+        { operation: { signal, reportStep() {} }, resolveKeyConflict: leave },
       ),
     ],
     given: await givenAway(fixture, topology),

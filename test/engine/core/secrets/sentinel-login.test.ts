@@ -16,7 +16,7 @@ afterAll(() => fixture.dispose(), 60_000);
 const docker = (...args: string[]) => run('docker', args, { timeoutMs: 30_000 });
 
 const sentinelsOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended === 'sentinel');
+  nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
 
 /** A client that does not log in. */
 function guestOn(sentinel: NodeSnapshot): Redis {
@@ -30,7 +30,7 @@ async function expectClosed(
   id: string,
   only: (sentinel: NodeSnapshot) => boolean = () => true,
 ): Promise<void> {
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   const topology = fixture.get(id);
   const { name } = topology;
   for (const sentinel of sentinelsOf(topology).filter(only)) {
@@ -136,7 +136,7 @@ test('a subscriber without a login does not hear the password that a sentinel of
     quorum: 1,
   });
   const topology = await fixture.create(spec, { password });
-  const sentinel = node(topology, ({ intended }) => intended === 'sentinel');
+  const sentinel = node(topology, ({ intendedRole: intended }) => intended === 'sentinel');
   const guest = guestOn(sentinel);
   const heard: string[] = [];
   guest.on('pmessage', (_, channel: string, message: string) => heard.push(`${channel} ${message}`));

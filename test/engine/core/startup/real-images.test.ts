@@ -238,10 +238,10 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
     const read = analyzeContainerStart({
       command: [...config.entrypoint, ...(command ?? config.cmd)].map(toUntracedWord),
       environment: new Map([...config.env, ...variables].map(parseEnvAssignment)),
-      folder: config.workingDir,
+      workingDir: config.workingDir,
       image,
-      isRestart: false,
-      file: (path) => {
+      hasRunBefore: false,
+      fileStateAt: (path) => {
         const text = files[path];
         return text === undefined
           ? { kind: stockImageEntryKind(image, path) }
@@ -249,7 +249,7 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
       },
       entryKindAt: (path) => (path in files ? 'text' : stockImageEntryKind(image, path)),
       mountAt: (path) => (path in files ? { target: path, isReadOnly: false } : undefined),
-      isReplaced: (path) => path in files,
+      isImageFileReplaced: (path) => path in files,
     });
     if (read.kind !== 'server') throw new Error(`not read: ${JSON.stringify(read)}`);
 

@@ -47,7 +47,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
     ];
     const isOurs = ({ name }: { name: string }): boolean => specs.some((spec) => spec.name === name);
     const backups = async (): Promise<Backup[]> =>
-      (await listBackups(await fixture.engine())).saved.filter(isOurs);
+      (await listBackups(await fixture.engine())).completed.filter(isOurs);
     onTestFinished(async () => {
       await deleteBackups({ monitor: fixture.monitor, operation: work() }, await backups());
       for (const topology of fixture.monitor.store.topologies.filter(isOurs))
@@ -78,7 +78,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
       fixture.monitor.setViewing('dashboard', id);
       expect(activity).not.toEqual([]);
       await expect
-        .poll(() => app.activity.latest(id, 200), { timeout: 20_000 })
+        .poll(() => app.activity.latestEntries(id, 200), { timeout: 20_000 })
         .toEqual(expect.arrayContaining(withoutEventIds(activity)));
 
       const masters = topology.nodes.filter((node) => observedRole(node) === 'master');

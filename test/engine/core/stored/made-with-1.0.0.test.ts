@@ -121,15 +121,15 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
     const master = fixture.get(id).nodes.find((n) => observedRole(n) === 'master');
     await addNodes(
       { monitor, operation: work() },
-      await prepareNodeAddition(monitor, id, { kind: 'replica', of: master?.id ?? '' }),
+      await prepareNodeAddition(monitor, id, { kind: 'replica', masterId: master?.id ?? '' }),
     );
     await monitor.refresh();
     expect(fixture.get(id).nodes).toHaveLength(stopped.nodes.length + 1);
 
     if (!backup) return;
-    const saved = (await listBackups(await fixture.engine())).saved.find((one) => one.id === backup);
+    const saved = (await listBackups(await fixture.engine())).completed.find((one) => one.id === backup);
     if (!saved) throw new Error('the backup is not listed');
-    expect(await restoreBackup({ monitor, operation: work() }, saved, id)).toMatchObject({ keys: 30 });
+    expect(await restoreBackup({ monitor, operation: work() }, saved, id)).toMatchObject({ keyCount: 30 });
   },
   120_000,
 );

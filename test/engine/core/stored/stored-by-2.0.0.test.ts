@@ -25,7 +25,7 @@ const app = createHeadlessApplication(fixture.monitor, 'an updated window', 'nex
 afterAll(() => app.close());
 
 const backupsOf = async (name: string): Promise<Backup[]> =>
-  (await listBackups(await fixture.engine())).saved.filter(({ topology }) => topology.name === name);
+  (await listBackups(await fixture.engine())).completed.filter(({ topology }) => topology.name === name);
 
 async function newSpec(shape: TopologyShape, changes: Partial<Spec>): Promise<Spec> {
   const spec = await fixture.spec(shape, 'redis:8.0', changes);
@@ -99,7 +99,7 @@ test('after a split brain in a cluster, the loss is in the activity once, and th
   await cli('status', name);
   fixture.monitor.setViewing('dashboard', id);
   await expect
-    .poll(() => app.activity.latest(id, 200).filter(({ loss }) => loss), { timeout: 20_000 })
+    .poll(() => app.activity.latestEntries(id, 200).filter(({ loss }) => loss), { timeout: 20_000 })
     .toMatchObject(withoutEventIds(losses));
 
   // Whether or not it may be restored, the keys of the other shards must stay.

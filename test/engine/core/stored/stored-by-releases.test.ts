@@ -35,7 +35,7 @@ function removeLater(name: string): void {
   onTestFinished(async () => {
     await cli('down', name);
     const engine = await fixture.engine();
-    for (const { id, topology } of (await listBackups(engine)).saved)
+    for (const { id, topology } of (await listBackups(engine)).completed)
       if (topology.name === name) await deleteBackup(engine, id);
   }, 60_000);
 }
@@ -163,10 +163,12 @@ describeRows<[Release]>([
     const [{ id = '', activity = [] } = {}] = topologies;
     const reports = activity.flatMap(({ drill }) => drill ?? []);
     expect(reports).toMatchObject([{ programs: [{ name: 'worker', outcome: 'back', lostWrites: 0 }] }]);
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     fixture.monitor.setViewing('dashboard', id);
     await expect
-      .poll(() => app.activity.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
+      .poll(() => app.activity.latestEntries(id, 200).flatMap(({ drill }) => drill ?? []), {
+        timeout: 20_000,
+      })
       .toEqual(reports);
   });
 });
@@ -269,7 +271,7 @@ describeRows<[Release]>([
       'IMPORTING',
       String(await fixture.run(owner, 'CLUSTER', 'MYID')),
     );
-    await (await fixture.monitor.connectionTo(other.id)).batch([['ASKING'], ['SET', 'b', 'hidden']]);
+    await (await fixture.monitor.connectionTo(other.id)).runAllSettled([['ASKING'], ['SET', 'b', 'hidden']]);
     expect(await fixture.run(other, 'CLUSTER', 'GETKEYSINSLOT', slot, '1')).toEqual(['b']);
     await succeed('remove-backup', name);
     await act('backUp', name);
@@ -344,7 +346,7 @@ describeRows<[Release]>([forRelease(['1.7.0']), forRelease(['1.8.0']), ['2.0.0']
     const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
     const backupsOf = async (name: string): Promise<string[]> =>
-      (await listBackups(await fixture.engine())).saved
+      (await listBackups(await fixture.engine())).completed
         .filter(({ topology }) => topology.name === name)
         .map(({ id }) => id);
 

@@ -29,7 +29,11 @@ async function add(login: string, earlier: string[] = []) {
   for (const typed of [...earlier, `redis://${login}@${address}`]) showInputBox.mockResolvedValueOnce(typed);
   // Chooses to log in as another user.
   Object.assign(window, { showInputBox, showQuickPick: async (items: unknown[]) => items[1] });
-  const context = { sessions: { watchedAddressSession: { monitor } }, log: testLog, openDashboard() {} };
+  const context = {
+    engineSessions: { watchedAddressSession: { monitor } },
+    log: testLog,
+    openDashboard() {},
+  };
   const error = await Promise.resolve(addServersCommand(context as unknown as CommandContext, [])).catch(
     (thrown: unknown) => thrown,
   );

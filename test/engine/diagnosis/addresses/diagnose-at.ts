@@ -10,7 +10,7 @@ export async function diagnoseAt(address: string, password?: string): Promise<Di
   const monitor = new AddressMonitor({ log: testLog });
   const diagnostics = new Diagnostics(monitor);
   const entry = { ...parseServerUrl(address).url, allowed: 'all' as const };
-  const operation = { signal: new AbortController().signal, step() {} };
+  const operation = { signal: new AbortController().signal, reportStep() {} };
   try {
     const survey = await surveyServersByAddress(
       { monitor, operation },

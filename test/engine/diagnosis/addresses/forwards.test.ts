@@ -31,7 +31,7 @@ test('a master that is known only by our end of a forward is not offered to its 
   await says(replica, ['REPLICAOF', '127.0.0.1', `${await freePort()}`], /OK/);
   const adviceAt = async (addresses: string): Promise<string> =>
     (await diagnoseAt(addresses)).findings
-      .flatMap(({ remedy, commands = [] }) => [
+      .flatMap(({ remedy, shellCommands: commands = [] }) => [
         remedy.kind === 'advice' ? render(remedy.text) : '',
         ...commands,
       ])
@@ -51,7 +51,7 @@ test('sentinels that monitor an address which the servers have left are given th
   await says(sentinel, ['SENTINEL', 'MASTER', 'main'], /s_down/);
   const { findings } = await diagnoseAt(`${master.address},${sentinel.address}`);
   const found = findings.find(({ rule }) => rule === 'sentinel-wrong-address');
-  expect(found?.commands?.join()).toContain(`SENTINEL MONITOR main 127.0.0.1 ${master.port} 1`);
+  expect(found?.shellCommands?.join()).toContain(`SENTINEL MONITOR main 127.0.0.1 ${master.port} 1`);
   expect(findings.find(({ rule }) => rule === 'server-down')?.causedBy).toBe(found?.id);
 });
 

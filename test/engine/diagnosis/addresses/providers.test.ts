@@ -58,7 +58,7 @@ async function oneShard(...lines: string[]): Promise<[PlainServer, PlainServer]>
 
 async function verdictAt(address: string) {
   const { health, findings, topology } = await diagnoseAt(address);
-  const answering = topology.nodes.filter(({ answer }) => answer.kind === 'data').length;
+  const answering = topology.nodes.filter(({ pollResult }) => pollResult.kind === 'data').length;
   return [health.level, answering, ...findings.map(({ rule, severity }) => `${rule} ${severity}`)];
 }
 
@@ -87,7 +87,7 @@ test('a cluster node whose announced host name does not resolve is asked at its 
     .spyOn(dns, 'lookup')
     .mockImplementation(((_: string, __: unknown, done: never) => process.nextTick(done, error)) as never);
   onTestFinished(() => stub.mockRestore());
-  expect((await diagnoseAt(master.address)).topology.nodes.map(({ answer }) => answer.kind)).toEqual([
+  expect((await diagnoseAt(master.address)).topology.nodes.map(({ pollResult }) => pollResult.kind)).toEqual([
     'data',
     'data',
   ]);
@@ -134,7 +134,7 @@ test('when the named master dies, the advice begins with starting it, and the ne
 
   master.process.kill('SIGKILL');
   await says(replica, ['INFO'], /master_link_status:down/);
-  const [{ remedy, commands } = {}] = (await diagnoseAt(replica.address, 's3cret')).findings;
+  const [{ remedy, shellCommands: commands } = {}] = (await diagnoseAt(replica.address, 's3cret')).findings;
   expect(remedy?.kind === 'advice' && render(remedy.text)).toMatch(
     new RegExp(`^Start ${master.address} again`),
   );
@@ -146,9 +146,9 @@ test('when the named master dies, the advice begins with starting it, and the ne
   await replica.ask('REPLICAOF', 'NO', 'ONE');
   const { findings } = await diagnoseAt(`${master.address},${replica.address}`, 's3cret');
   expect(findings.map(({ rule }) => rule)).toContain('server-down');
-  await next.relist();
+  await next.relistTopologies();
   const { nodes = [] } = (await next.queryNodes(survey.id)) ?? {};
-  expect(Object.fromEntries(nodes.map(({ name, answer }) => [name, answer.kind]))).toEqual({
+  expect(Object.fromEntries(nodes.map(({ name, pollResult }) => [name, pollResult.kind]))).toEqual({
     [master.address]: 'unreachable',
     [replica.address]: 'data',
   });
@@ -168,7 +168,7 @@ test('a replica that announces its master’s port is the cause when that replic
   await master.ask('REPLICAOF', '127.0.0.1', master.port);
   const { topology, findings } = await diagnoseAt(`${sentinel.address},${replica.address}`);
   expect([topology.nodes.length, findings[0]?.rule]).toEqual([5, 'announces-master']);
-  execFileSync('sh', ['-ec', findings[0]?.commands?.join('\n') ?? 'false']);
+  execFileSync('sh', ['-ec', findings[0]?.shellCommands?.join('\n') ?? 'false']);
   await says(master, ['INFO'], new RegExp(`role:master.*port=${replica.port},state=online`, 's'));
   expect(await sentinel.ask('SENTINEL', 'REPLICAS', 'shop')).not.toContain(master.address);
 });
@@ -197,7 +197,7 @@ test('a server that is named both directly and through a load balancer is asked 
   const own = masters.map(({ port }) => `127.0.0.1:${port}`);
   const { topology } = await diagnoseAt([balancer, ...own].join());
   expect(topology.nodes.map(({ name }) => name).sort()).toEqual(own.sort());
-  expect(topology.sharedAddresses).toEqual([balancer]);
+  expect(topology.multiServerAddresses).toEqual([balancer]);
 });
 
 test('a cluster that has lost its only master gets the command that promotes the replica', {
@@ -209,7 +209,7 @@ test('a cluster that has lost its only master gets the command that promotes the
   master.process.kill('SIGKILL');
   await says(replica, ['CLUSTER', 'NODES'], /master,fail/);
   const { findings } = await diagnoseAt(`127.0.0.1:${replica.port}`);
-  const commands = findings.flatMap((finding) => finding.commands ?? []);
+  const commands = findings.flatMap((finding) => finding.shellCommands ?? []);
   expect(commands).toEqual([`redis-cli -h 127.0.0.1 -p ${replica.port} CLUSTER FAILOVER TAKEOVER`]);
   execFileSync('sh', ['-c', commands.join('\n')]);
   await says(replica, ['CLUSTER', 'INFO'], /cluster_state:ok/);

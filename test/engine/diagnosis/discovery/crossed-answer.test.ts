@@ -12,10 +12,12 @@ test('a replica that has once been given its master’s answer is asked again, a
   await hand.discover();
   const { monitor } = hand;
 
-  monitor.discovery.onAnswer(hand.node('replica'), hand.node('master').answer);
+  monitor.discovery.onPollResult(hand.node('replica'), hand.node('master').pollResult);
   await monitor.refresh();
   await monitor.queryNodes(hand.of('master').id);
 
-  const runIds = hand.of('master').nodes.map(({ answer }) => 'server' in answer && answer.server.runId);
+  const runIds = hand
+    .of('master')
+    .nodes.map(({ pollResult: answer }) => 'server' in answer && answer.server.runId);
   expect(new Set(runIds.filter(Boolean)).size).toBe(2);
 });

@@ -23,7 +23,9 @@ afterAll(() => hand.dispose(), 60_000);
 async function whole(monitor: EngineMonitor): Promise<void> {
   const answers = (name: string) => {
     const { nodes } = hand.of(name, monitor);
-    return nodes.length === 6 && nodes.every(({ answer }) => ['data', 'sentinel'].includes(answer.kind));
+    return (
+      nodes.length === 6 && nodes.every(({ pollResult }) => ['data', 'sentinel'].includes(pollResult.kind))
+    );
   };
   monitor.setViewing('whole', 'all');
   await monitor.refresh();
@@ -134,7 +136,7 @@ test('three servers that replicate by IP address and the sentinels on the host n
     state: 'complete',
     spec: undefined,
   });
-  expect(topology.nodes.map((n) => n.intended)).toEqual([
+  expect(topology.nodes.map((n) => n.intendedRole)).toEqual([
     'master',
     'replica',
     'replica',
@@ -142,7 +144,7 @@ test('three servers that replicate by IP address and the sentinels on the host n
     'sentinel',
     'sentinel',
   ]);
-  expect(topology.nodes.slice(3).map((n) => [n.port, n.monitors])).toEqual(
+  expect(topology.nodes.slice(3).map((n) => [n.port, n.monitoredMasterNames])).toEqual(
     sentinelPorts.map((port) => [port, ['mymaster']]),
   );
 });
@@ -160,7 +162,7 @@ test('six nodes on another network form a cluster with the right shards, despite
   ]);
   expect(topology.nodes.map((n) => n.shard)).toEqual([0, 0, 1, 1, 2, 2]);
   const [first] = topology.nodes;
-  expect(first?.answer.kind === 'data' && first.answer.cluster?.slotsAssigned).toBe(5137);
+  expect(first?.pollResult.kind === 'data' && first.pollResult.cluster?.slotsAssigned).toBe(5137);
 });
 
 test('another window discovers the same topologies, with the same ids and names', async () => {
@@ -225,16 +227,18 @@ test('a master that stops stays in its topology, which knows its new master', as
   await hand.cli('slave-2', 'REPLICAOF', await hand.ip('slave-1'), '6379');
   await hand.until('the roles are seen', async () => observedRole(hand.node('slave-1')) === 'master');
   await hand.until('slave-2 follows', async () => {
-    const { answer } = hand.node('slave-2');
+    const { pollResult } = hand.node('slave-2');
     return (
-      answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up'
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'replica' &&
+      pollResult.replication.linkStatus === 'up'
     );
   });
   expect(hand.of('master').id).toBe(before.id);
   expect(hand.of('slave-2').id).toBe(before.id);
-  await hand.until('it shows as stopped', async () => hand.node('master').answer.kind === 'notRunning');
+  await hand.until('it shows as stopped', async () => hand.node('master').pollResult.kind === 'notRunning');
   await hand.docker('start', hand.name('master'));
-  await hand.until('it responds again', async () => hand.node('master').answer.kind === 'data');
+  await hand.until('it responds again', async () => hand.node('master').pollResult.kind === 'data');
   expect(hand.of('master').id).toBe(before.id);
   hand.monitor.setViewing('test', undefined);
 }, 60_000);

@@ -128,8 +128,8 @@ test('a Compose project’s topology has the project’s name, and service names
   const topology = hand.of('web-copy-1');
   expect(topology.name).toBe(hand.name('shop'));
   expect(hand.inShort(topology)).toEqual(['web-cache-1 master', 'web-copy-1 replica', 'web-late-1 created']);
-  expect(hand.node('web-copy-1').answer).toMatchObject({ replication: { masterHost: 'cache' } });
-  expect(hand.node('web-cache-1').addresses).toContain('cache:6379');
+  expect(hand.node('web-copy-1').pollResult).toMatchObject({ replication: { masterHost: 'cache' } });
+  expect(hand.node('web-cache-1').otherAddresses).toContain('cache:6379');
 });
 
 test('a container that is not a Redis server is not shown, and is probed only once', {
@@ -210,7 +210,7 @@ test('several servers in one container are nodes of their own', async () => {
       .map((n) => n.name)
       .sort(),
   ).toEqual(['7000', '7001', '7002'].map((p) => `${hand.name('many')}:${p}`));
-  expect(all().map((n) => n.answer.kind)).toEqual(['data', 'data', 'data']);
+  expect(all().map((n) => n.pollResult.kind)).toEqual(['data', 'data', 'data']);
   const ids = new Map(all().map((n) => [n.name, n.id]));
   await hand.cli('many', '-p', '7001', 'REPLICAOF', '127.0.0.1', '7000');
   monitor.setViewing('test', 'all');
@@ -243,11 +243,11 @@ test('a second server in a container is found once it replicates the first', asy
 });
 
 test('a container that is not running is shown only if its configuration names a known master', async () => {
-  expect(hand.node('web-late-1').answer.kind).toBe('notRunning');
+  expect(hand.node('web-late-1').pollResult.kind).toBe('notRunning');
   expect(() => hand.of('stranger')).toThrow();
   await hand.docker('start', hand.name('web-late-1'));
   monitor.setViewing('test', 'all');
-  await hand.until('it responds', async () => hand.node('web-late-1').answer.kind === 'data');
+  await hand.until('it responds', async () => hand.node('web-late-1').pollResult.kind === 'data');
   monitor.setViewing('test', undefined);
   expect(hand.of('web-late-1').id).toBe(hand.of('web-cache-1').id);
 });

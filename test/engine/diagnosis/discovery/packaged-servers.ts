@@ -111,7 +111,9 @@ export class PackagedServers {
       this.setup.services.map((service) => this.ask(service, 'INFO', 'server')),
     );
     expect(
-      topology.nodes.map(({ answer }) => ('server' in answer ? answer.server.runId : answer)).sort(),
+      topology.nodes
+        .map(({ pollResult }) => ('server' in pollResult ? pollResult.server.runId : pollResult))
+        .sort(),
     ).toEqual(infos.map((info) => /run_id:(\w+)/.exec(info)?.[1]).sort());
     expect(health.level, render(health.sentence)).toBe('ok');
   }

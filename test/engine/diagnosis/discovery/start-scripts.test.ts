@@ -11,9 +11,9 @@ afterAll(() => hand.dispose());
 const MASTER = { ip: 'master', port: 6379 };
 
 const UNKNOWN = {
-  follows: undefined,
+  replicaOf: undefined,
   persistence: undefined,
-  dataFolder: 'unknown',
+  dataFolderRisk: 'unknown',
   isConfiguredByScript: true,
 } as const;
 
@@ -23,10 +23,10 @@ test.each<[string, Partial<ServerStartup>]>([
   [
     'exec redis-server --replicaof ${H:-master} 6379 --dir "$D"/db',
     {
-      follows: MASTER,
+      replicaOf: MASTER,
       persistence: 'rdb',
       snapshotFile: '/a b/db/dump.rdb',
-      dataFolder: undefined,
+      dataFolderRisk: undefined,
       isConfiguredByScript: false,
     },
   ],
@@ -34,7 +34,7 @@ test.each<[string, Partial<ServerStartup>]>([
     'cd /tmp && cp /in/r.conf own.conf && exec redis-server own.conf --save ""',
     {
       configFile: '/tmp/own.conf',
-      follows: MASTER,
+      replicaOf: MASTER,
       persistence: 'none',
       snapshotFile: '/tmp/dump.rdb',
       isConfiguredByScript: true,
@@ -44,7 +44,7 @@ test.each<[string, Partial<ServerStartup>]>([
   ['exec redis-sentinel /in/s.conf', { getsSameIdAtStart: false }],
   [
     'exec sh /in/start.sh --port 7000',
-    { port: 7000, follows: MASTER, persistence: 'aof', mayStartSeveral: false },
+    { port: 7000, replicaOf: MASTER, persistence: 'aof', mayStartSeveralServers: false },
   ],
   [
     'prepare; exec redis-server /in/r.conf --port 7000 --requirepass "$PW"',
@@ -59,7 +59,7 @@ test.each<[string, Partial<ServerStartup>]>([
   ],
   [
     'exec redis-server --replicaof $(getent hosts master) 6379',
-    { follows: undefined, persistence: undefined },
+    { replicaOf: undefined, persistence: undefined },
   ],
 ])('the server’s startup settings are read from sh -c %j', async (script, expected) => {
   const folder = await hand.folder({

@@ -131,7 +131,7 @@ test('a server with a self-signed certificate is trusted through its certificate
 });
 
 test('a server with an untrusted certificate or unreadable key is shown with the reason, and gets no password', async () => {
-  expect(hand.node('strange').answer).toMatchObject({ kind: 'unreachable', reason: 'trust' });
+  expect(hand.node('strange').pollResult).toMatchObject({ kind: 'unreachable', reason: 'trust' });
   expect(sentence('strange')).toMatch(
     /^TLS connection failed: TLS: .*(certificate|issuer).* tls-ca-cert-file/,
   );

@@ -34,7 +34,7 @@ test('a password belongs to the container for which it was typed, not to the nex
   expect(hand.kept.size, 'of a container that is gone nothing is kept').toBe(0);
   // It refuses who is not told the password, and complains differently to who tells it a wrong one.
   const second = await startLocked('two');
-  expect(second.answer).toMatchObject({ reason: 'auth', cause: expect.stringContaining('NOAUTH') });
+  expect(second.pollResult).toMatchObject({ reason: 'auth', cause: expect.stringContaining('NOAUTH') });
 });
 
 test('a server in an image without a shell is reached where its own client says that a route leads to it', async () => {
@@ -47,6 +47,6 @@ test('a server in an image without a shell is reached where its own client says 
   await expect(hand.docker('exec', hand.name('bare'), 'sh', '-c', 'true')).rejects.toThrow();
   await hand.until('it is found', async () => {
     await monitor.refresh();
-    return hand.node('bare').answer.kind === 'data';
+    return hand.node('bare').pollResult.kind === 'data';
   });
 }, 60_000);

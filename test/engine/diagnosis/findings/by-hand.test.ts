@@ -57,7 +57,7 @@ test('a sentinel.conf that is bind-mounted as a single file is reported as unwri
   const [found] = await watch.expect(id, ['unwritable-file']);
   expect(found?.nodes).toHaveLength(3);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'moveSentinelFile', path: INSIDE } });
-  expect(found?.evidence[0]?.words).toMatch(/^\(bind .*sentinel\.conf → /);
+  expect(found?.evidence[0]?.content).toMatch(/^\(bind .*sentinel\.conf → /);
 });
 
 test('a setting for a name that is not monitored is found in the file', async () => {

@@ -128,7 +128,7 @@ test('an operation of another process explains no node that is killed, and nothi
   expect(lab.get(id).runningOperations).toMatchObject([{ effects: { stops: [victim.id] } }]);
   await act('kill', id, [victim]);
   await lab.see(id, 'the exit', 30_000, ({ nodes }) =>
-    nodes.some(({ answer }) => answer.kind === 'notRunning'),
+    nodes.some(({ pollResult }) => pollResult.kind === 'notRunning'),
   );
   expect(alarmsAbout(views, victim)).toEqual(expect.arrayContaining([...VIEWS]));
 
@@ -168,7 +168,7 @@ describeRows<[TopologyShape, number]>([
     await isHeld.promise;
     await act('kill', id, [victim]);
     await lab.see(id, 'the exit', 30_000, ({ nodes }) =>
-      nodes.some(({ answer }) => answer.kind === 'notRunning'),
+      nodes.some(({ pollResult }) => pollResult.kind === 'notRunning'),
     );
     const alarms = alarmsAbout(views, victim);
     const during = lab.get(id).runningOperations;

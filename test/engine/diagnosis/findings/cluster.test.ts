@@ -91,17 +91,17 @@ test('clients need not reach the container’s address if redirections name anot
     now: () => monitor.now(),
     connectionTo: (nodeId: string) => monitor.connectionTo(nodeId),
     targetTo: () => undefined,
-    allNodes: [],
+    nodesOfAllTopologies: [],
     topology: fixture.get(id),
-    rows: [],
-    records: [],
-    pauses: [],
-    doubtfulSlots: [],
+    containers: [],
+    shutdownRecords: [],
+    sentinelPauses: [],
+    slotsNeedingKeyCounts: [],
     hasOurCertificates: false,
-    isRoutine: false,
+    isBackgroundPoll: false,
   };
   const hidden = { ...at(0), container: { ...requireContainer(at(0)), ip: '127.254.254.254' } };
-  expect((await gatherNodeEvidence(hidden, undefined, round)).addressReachable).toBe(true);
+  expect((await gatherNodeEvidence(hidden, undefined, round)).isContainerAddressReachable).toBe(true);
 });
 
 test('several nodes that import a slot and hold its keys are an error, with a repair that closes the slot', {
@@ -111,12 +111,12 @@ test('several nodes that import a slot and hold its keys are an error, with a re
   await mark(2, 'IMPORTING', 0);
   await mark(4, 'IMPORTING', 0);
   await mark(0, 'MIGRATING', 2);
-  await (await fixture.monitor.connectionTo(at(2).id)).batch([['ASKING'], ['SET', key, 'v']]);
+  await (await fixture.monitor.connectionTo(at(2).id)).runAllSettled([['ASKING'], ['SET', key, 'v']]);
   const [found] = await watch.expect(id, ['open-slots']);
   expect(found?.severity).toBe('error');
   expect(found?.what.key).toBe('Several nodes are importing slots {0} and already hold keys: {1}');
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'closeSlots', slots: [SLOT] } });
-  await (await fixture.monitor.connectionTo(at(2).id)).batch([['ASKING'], ['DEL', key]]);
+  await (await fixture.monitor.connectionTo(at(2).id)).runAllSettled([['ASKING'], ['DEL', key]]);
   await stable();
   await wellAgain();
 });
@@ -133,7 +133,7 @@ test('unassigned slots are reported with their keys, and as an outage only if fu
   expect(unassigned?.what.args).toEqual([5, '5–9']);
   expect(unassigned?.evidence).toContainEqual({
     node: at(0).name,
-    words: `(keys in slot ${SLOT}: 1)`,
+    content: `(keys in slot ${SLOT}: 1)`,
   });
   await setEverywhere('cluster-require-full-coverage', 'no');
   await watch.expect(id, ['unassigned-slots']);

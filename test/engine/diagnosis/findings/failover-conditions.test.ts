@@ -16,7 +16,7 @@ const sentinel = (...lines: string[]): string[] => [
 const diagnose = async (project: UserProject, name: string): Promise<Diagnosis> =>
   diagnoseTopology(project.app, (await project.look(name)).id);
 
-const doubtsOf = ({ conditions = [] }: Pick<Diagnosis, 'conditions'>): string[] =>
+const doubtsOf = ({ failoverConditions: conditions = [] }: Pick<Diagnosis, 'failoverConditions'>): string[] =>
   conditions.flatMap(({ id, outcome }) => (outcome === 'confirmed' ? [] : `${id} ${outcome}`));
 
 test('sentinels of Redis 6.2 that may not ask for votes fail the check, until they may', {
@@ -67,7 +67,7 @@ test('a stopped replica is named as what cuts its own replica off, and logins th
   await project.cli('a', 'AUTH', 'nobody', 'wrong');
   const { findings, topology } = await diagnose(project, 'a');
   expect(findings[0]?.rule).toBe('upstream-away');
-  expect(topology.nodes.map(({ evidence }) => evidence?.errors?.errorstat_WRONGPASS)).toContain(1);
+  expect(topology.nodes.map(({ evidence }) => evidence?.errorCounts?.errorstat_WRONGPASS)).toContain(1);
 });
 
 test('a sentinel in the network of the master’s container could not replace it', async () => {

@@ -17,7 +17,7 @@ test('a replica that is blocked in looking up its dead master is found and promo
   // It answers for a second between two lookups, so one query could be lucky.
   do {
     const { nodes } = await project.look('b');
-    expect(nodes.find(({ name }) => name.endsWith('b'))?.answer).toMatchObject({ kind: 'data' });
+    expect(nodes.find(({ name }) => name.endsWith('b'))?.pollResult).toMatchObject({ kind: 'data' });
   } while ((await failedLookups()) < 2);
   expect(await project.failOver('b')).toMatch(/-b is now master/);
   expect(await project.cli('b', 'GET', 'k')).toBe('1');
@@ -48,8 +48,12 @@ test('a sentinel that is blocked in looking up its stopped master is shown as wa
   await project.look('a');
   await project.docker('stop', project.name('a'));
   await project.until('the lookup is noticed', async () => {
-    const { answer } = (await project.look('s')).nodes.find(({ intended }) => intended === 'sentinel') ?? {};
-    return (answer?.kind === 'unreachable' && answer.cause.includes('DNS server')) || JSON.stringify(answer);
+    const { pollResult } =
+      (await project.look('s')).nodes.find(({ intendedRole: intended }) => intended === 'sentinel') ?? {};
+    return (
+      (pollResult?.kind === 'unreachable' && pollResult.cause.includes('DNS server')) ||
+      JSON.stringify(pollResult)
+    );
   });
 });
 
@@ -68,7 +72,10 @@ test('a host name that a sentinel has only from a copied file is found, and a ch
     return file;
   };
   const outcome = async (): Promise<string | undefined> => {
-    const { conditions } = await diagnoseTopology(project.app, (await project.look('a')).id);
+    const { failoverConditions: conditions } = await diagnoseTopology(
+      project.app,
+      (await project.look('a')).id,
+    );
     return conditions?.find(({ id }) => id === 'names')?.outcome;
   };
   await start('s', ip);

@@ -10,8 +10,8 @@ import { tryDeleteBackup } from '../../../../src/topologies/backup/create-backup
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import {
-  type AdditionInput,
-  proposeAddition,
+  type NodeAdditionInput,
+  proposeNodeAddition,
   proposeNodeRemovals,
 } from '../../../../src/topologies/scaling/scaling';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
@@ -22,7 +22,7 @@ import { node, work } from '../../../fixtures/fixture';
 
 /** What users do to a healthy topology. Nodes and backups are given by name. */
 export interface Operator {
-  add(wanted: AdditionInput): Promise<unknown>;
+  add(wanted: NodeAdditionInput): Promise<unknown>;
   remove(node: string, way: 'leave' | 'together'): Promise<unknown>;
   failOver(replica: string): Promise<unknown>;
   act(action: 'stop' | 'start' | 'restart', nodes: readonly string[]): Promise<unknown>;
@@ -34,15 +34,15 @@ export interface Operator {
 }
 
 const backupOf = async ({ monitor }: AppFixture, name: string) => {
-  await monitor.relist();
+  await monitor.relistTopologies();
   return requireTopologyExists(monitor.store.backups.find((backup) => backup.name === name));
 };
 
 export function thisWindow(lab: AppFixture, id: string): Operator {
   const { app } = lab;
-  const now = () => lab.monitor.query(id);
+  const now = () => lab.monitor.queryNodesOrThrow(id);
   return {
-    add: async (wanted) => (await proposeAddition(app, await now(), wanted)).run(work()),
+    add: async (wanted) => (await proposeNodeAddition(app, await now(), wanted)).run(work()),
     remove: async (name, way) =>
       requireTopologyExists(proposeNodeRemovals(app, await now(), name, way)[0]).run(work()),
     failOver: async (name) => failOver(app, await now(), `${id}/${name}`, work()),
@@ -80,7 +80,7 @@ type Ordinary = readonly [doing: string, run: (round: number) => Promise<unknown
 export function ordinaryOperations(lab: AppFixture, id: string, by: Operator): Ordinary[] {
   const { shape, name, nodes: original } = lab.get(id);
   const named = async (fits: (one: NodeSnapshot) => boolean): Promise<string> =>
-    node(await lab.monitor.query(id, { relist: true }), fits).name;
+    node(await lab.monitor.queryNodesOrThrow(id, { relist: true }), fits).name;
   const any = (role: string) => named((one) => observedRole(one) === role);
   const added = (role: string) =>
     named((one) => observedRole(one) === role && !original.some((old) => old.id === one.id));

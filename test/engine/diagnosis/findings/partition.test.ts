@@ -18,7 +18,8 @@ afterAll(async () => {
   await fixture.dispose();
 });
 
-const masterOf = (topology: TopologySnapshot): NodeSnapshot => node(topology, (n) => n.intended === 'master');
+const masterOf = (topology: TopologySnapshot): NodeSnapshot =>
+  node(topology, (n) => n.intendedRole === 'master');
 
 test('a partitioned cluster master is one finding, and its view of the others as failed is not shown as a failover', async () => {
   const topology = await fixture.create(await fixture.spec('cluster', 'redis:7.0', { nodeTimeoutMs: 3000 }));
@@ -53,7 +54,7 @@ test('a partition that somebody else made promises no failover and no demotion',
       requireContainer(one).name,
       ...nodes.filter((n) => n !== one).map((n) => requireContainer(n).ip ?? ''),
     );
-  const sentinel = node(topology, (n) => n.intended === 'sentinel');
+  const sentinel = node(topology, (n) => n.intendedRole === 'sentinel');
   await fixture.run(sentinel, 'SENTINEL', 'SET', name, 'quorum', '1');
   await isolate(sentinel);
   const voting = await fixture.see(id, 'an election', 20_000, (now) =>

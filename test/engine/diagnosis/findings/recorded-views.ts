@@ -28,7 +28,7 @@ export interface Recording {
 const wordsOf = (child: VNodeChild): string =>
   typeof child === 'object' ? child.children.map(wordsOf).join(' ') : child || '';
 
-const rowsIn = ({ view, children }: TreeRow): Shown[] => [
+const rowsIn = ({ appearance: view, children }: TreeRow): Shown[] => [
   { view: 'tree', isAlarm: isWarningOrError(view.level ?? 'ok'), words: view.spoken },
   ...children.flatMap(rowsIn),
 ];
@@ -41,7 +41,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
   const { slotRunsOf } = await import('../../../../webview-ui/slots/owners');
   const { ConsoleModel } = await import('../../../../webview-ui/console/model');
   vi.unstubAllGlobals();
-  const { sessions, locks, monitor, diagnostics, activity, migrations } = app;
+  const { engineSessions: sessions, locks, monitor, diagnostics, activity, migrations } = app;
   const { store } = monitor;
   const own = () => store.topologies.filter((topology) => topology.name === name);
   // Other tests break their topologies on the same engine.
@@ -52,7 +52,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
     history: sessions.main.history,
     activity,
     migrations,
-    findings: diagnostics,
+    diagnoser: diagnostics,
   });
   const model = new ConsoleModel(vi.fn(), vi.fn(), vi.fn());
   let page = LOADING_STATE;
@@ -67,9 +67,9 @@ export async function recordViews(app: Application, name: string): Promise<Recor
     for (const message of feed.nextMessages({
       topology,
       areContainersListed: true,
-      engine: store.engine,
+      engineStatus: store.engineStatus,
       now: Date.now(),
-      notChecked,
+      uncheckedNote: notChecked,
     }))
       page = applyMessageToState(page, structuredClone(message)) ?? LOADING_STATE;
     if (page.kind !== 'shown') throw new Error('the page has lost its data');
@@ -101,11 +101,11 @@ export async function recordViews(app: Application, name: string): Promise<Recor
       ...scene.findings.map(({ severity, rule, what }) =>
         part(severity !== 'info', `${rule}: ${render(what)}`),
       ),
-      ...(scene.notChecked ? [part(true, render(scene.notChecked))] : []),
+      ...(scene.uncheckedNote ? [part(true, render(scene.uncheckedNote))] : []),
       ...(topology.shape === 'cluster' && scene.health.level !== 'off'
         ? [
             ...scene.structure.shards.map((shard) =>
-              part(scene.isBroken(shard), `shard of ${shard.replicas.length + (shard.master ? 1 : 0)}`),
+              part(scene.isShardBroken(shard), `shard of ${shard.replicas.length + (shard.master ? 1 : 0)}`),
             ),
             ...slotRunsOf(scene).map(({ state }) =>
               part(state === 'unserved' || state === 'disputed', `slots ${state}`),

@@ -28,7 +28,7 @@ afterAll(() => fixture.dispose());
 async function status(): Promise<Diagnosis & { causes: string[] }> {
   const diagnostics = new Diagnostics(fixture.monitor);
   try {
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     await fixture.monitor.queryNodes(id);
     const diagnosis = await diagnoseTopology({ diagnostics }, id);
     const serious = rootCausesIn(diagnosis.findings).filter(({ severity }) => severity !== 'info');
@@ -63,7 +63,7 @@ test('a master that cannot save its snapshot is an error, with the line from its
   await expect.poll(write, WAIT).toContain('MISCONF');
   const { causes, findings, health } = await status();
   expect([causes, health.level]).toEqual([['cannot-save'], 'error']);
-  expect(findings[0]?.evidence[0]?.words).toContain('Is a directory');
+  expect(findings[0]?.evidence[0]?.content).toContain('Is a directory');
   await set(master, 'stop-writes-on-bgsave-error', 'no');
   expect((await status()).health.level).toBe('warning');
   await shell(master, 'rmdir /data/dump.rdb');
@@ -92,7 +92,7 @@ test('a master at maxclients gets no repair, whether or not we are connected', a
     expect((await status()).causes).toEqual(['too-many-clients']);
     await other.run(['CLIENT', 'KILL', 'TYPE', 'normal']);
     const { findings, topology } = await status();
-    expect(topology.nodes[0]?.answer.kind).toBe('unreachable');
+    expect(topology.nodes[0]?.pollResult.kind).toBe('unreachable');
     expect(findings.map(({ rule }) => rule)).toEqual(['too-many-clients']);
     expect(repairableFindings(findings)).toEqual([]);
   } finally {
@@ -179,6 +179,6 @@ test('a node that exits at its start is quoted without its secrets, even if noth
   expect(render(diagnosis.health.sentence)).toContain(
     `${master.name} exited: it does not recognize a setting`,
   );
-  expect(diagnosis.findings[0]?.evidence[0]?.words).toContain("'requirepas •••'");
+  expect(diagnosis.findings[0]?.evidence[0]?.content).toContain("'requirepas •••'");
   expect(JSON.stringify(diagnosis)).not.toContain('s3cret');
 });

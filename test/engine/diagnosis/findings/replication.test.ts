@@ -53,11 +53,11 @@ test('a server in an endless script is reported as hanging, with its CPU use', {
   await set(two, 'busy-reply-threshold', '0');
   void local(two, 'EVAL', 'while true do end', '0').catch(() => 'it is killed below');
   try {
-    await fixture.see(id, 'not responding', 10_000, (t) => t.nodes[2]?.answer.kind === 'unreachable');
+    await fixture.see(id, 'not responding', 10_000, (t) => t.nodes[2]?.pollResult.kind === 'unreachable');
     // Its share of a core is small while other tests create containers.
     const [found] = await watch.expect(id, ['hanging'], 60_000);
     expect(found?.severity).toBe('error');
-    expect(String(found?.evidence[1]?.words)).toMatch(/^\(CPU: \d+ % of a core\)$/);
+    expect(String(found?.evidence[1]?.content)).toMatch(/^\(CPU: \d+ % of a core\)$/);
   } finally {
     await docker('kill', requireContainer(two).name);
     await docker('start', requireContainer(two).name);
@@ -117,7 +117,7 @@ test('two nodes that replicate each other are both reported', { tags: ['release'
   await follow(one, two.container?.ip, two.port);
   await follow(two, one.container?.ip, one.port);
   const found = await watch.expect(id, ['link-ring']);
-  expect(found.map((f) => f.about).sort()).toEqual([one.id, two.id].sort());
+  expect(found.map((f) => f.subjectKey).sort()).toEqual([one.id, two.id].sort());
   await follow(one, master.container?.ip, master.port);
   await follow(two, master.container?.ip, master.port);
   await wellAgain();
@@ -167,7 +167,7 @@ test('a replica that may not run PSYNC is reported, with the NOPERM error', {
   await fixture.run(master, 'ACL', 'SETUSER', 'default', '-psync', '-sync');
   await cutReplicas();
   const [found] = await watch.expect(id, ['sync-fails']);
-  expect(found?.evidence[1]?.words).toContain('NOPERM');
+  expect(found?.evidence[1]?.content).toContain('NOPERM');
   await fixture.run(master, 'ACL', 'SETUSER', 'default', '+psync', '+sync');
   await wellAgain();
 });
@@ -312,6 +312,6 @@ test('a container in a restart loop is reported, with the error from its log', {
   await docker('restart', '-t', '1', requireContainer(two).name);
   await fixture.see(id, 'restarting', 30_000, (t) => t.nodes[2]?.container?.state === 'restarting');
   const [found] = await watch.expect(id, ['restarting'], 30_000);
-  expect(found?.evidence[0]?.words).toContain('no-such-directive');
+  expect(found?.evidence[0]?.content).toContain('no-such-directive');
   await docker('update', '--restart', 'no', requireContainer(two).name);
 });

@@ -18,8 +18,8 @@ beforeAll(async () => {
   const t = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', { downAfterMs: 3000 }));
   id = t.id;
   name = t.name;
-  data = t.nodes.filter((n) => n.intended !== 'sentinel');
-  sentinels = t.nodes.filter((n) => n.intended === 'sentinel');
+  data = t.nodes.filter((n) => n.intendedRole !== 'sentinel');
+  sentinels = t.nodes.filter((n) => n.intendedRole === 'sentinel');
   await watch.expect(id, []);
 });
 afterAll(async () => {
@@ -106,7 +106,7 @@ test('sentinels with a missing or wrong auth-pass are reported, without revealin
   const [found] = await watch.expect(id, ['no-auth-pass']);
   await setAll('auth-pass', 's3cret-typo');
   const [wrong] = await watch.expect(id, ['no-auth-pass']);
-  expect(wrong?.evidence[0]?.words).toContain(`is not the password of default on ${node(0).name}`);
+  expect(wrong?.evidence[0]?.content).toContain(`is not the password of default on ${node(0).name}`);
   await setAll('auth-pass', '');
   expect(JSON.stringify([found, wrong, watch.examined(id)])).not.toContain('s3cret');
   for (const n of data) await fixture.run(n, 'CONFIG', 'SET', 'masterauth', '', 'requirepass', '');
@@ -122,7 +122,7 @@ test('sentinels without auth-user are reported if the default user is off, witho
     await fixture.run(n, 'ACL', 'SETUSER', 'default', 'off');
   }
   const [found] = await watch.expect(id, ['no-auth-pass', 'failover-login']);
-  expect(found?.evidence[1]?.words).toBe('(user default is off; may log in: watcher)');
+  expect(found?.evidence[1]?.content).toBe('(user default is off; may log in: watcher)');
   for (let i = 0; i < 3; i++) await say(i, 'SET', name, 'auth-user', 'watcher', 'auth-pass', 's3cret');
   await watch.expect(id, ['failover-login']);
   const seen = JSON.stringify(watch.examined(id));

@@ -7,7 +7,7 @@ import { openSlots, slotOwners } from '../../../../src/core/model/slots/slot-own
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { keyCountOf } from '../../../../src/core/model/topology';
-import { NoReply } from '../../../../src/core/redis/reply';
+import { NoReplyError } from '../../../../src/core/redis/reply';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { setUpTopology } from '../../../../src/topologies/create/create';
 import { waitForSlowNodes } from '../../../../src/topologies/nodes/wait-for-slow-nodes';
@@ -35,18 +35,18 @@ async function watchedCluster(changes: Partial<Spec> = {}) {
   lab.adopt(id);
   const settled = () => lab.see(id, 'settled', 60_000, ({ runningOperations }) => !runningOperations);
   await settled();
-  const { owner } = slotOwners(lab.get(id));
+  const { ownerIdBySlot: owner } = slotOwners(lab.get(id));
   const keys = Array.from({ length: KEYS }, (_, i) => `key:${i}`);
   for (const one of masters(lab.get(id))) {
     const writes = keys.filter((key) => owner[keySlot(key)] === one.id).map((key) => ['SET', key, 'v']);
-    await (await lab.monitor.connectionTo(one.id)).batch(writes, 60_000);
+    await (await lab.monitor.connectionTo(one.id)).runAllSettled(writes, 60_000);
   }
   views.take();
   const told = new Set<string>();
   const from = Date.now();
   onTestFinished(
     app.activity.onChange(() => {
-      for (const { at, severity, what } of app.activity.latest(id, 500))
+      for (const { at, severity, what } of app.activity.latestEntries(id, 500))
         if (at >= from && (severity === 'error' || severity === 'warning')) told.add(render(what));
     }),
   );
@@ -93,10 +93,10 @@ test('after a rebalance has broken off, Try Again closes the open slots and fini
   await thisWindow(lab, id).add({ kind: 'shard' });
   around(/SETSLOT \d+00 MIGRATING/, async (send) => {
     await send();
-    throw new NoReply('no reply');
+    throw new NoReplyError('no reply');
   });
   const failure = await rebalanceAfterAddingShard(editor(), lab.get(id)).catch((error) => error);
-  expect(openSlots(await lab.monitor.query(id))).not.toEqual([]);
+  expect(openSlots(await lab.monitor.queryNodesOrThrow(id))).not.toEqual([]);
   expect(failure.remedies).toContain('retry');
   await failure.continuations.retry(editor(), []);
   await expectFourEqualShards(id);

@@ -5,7 +5,7 @@ import { createServer, type Server, Socket } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Repairer } from '../../../fixtures/repairer';
@@ -131,10 +131,10 @@ test('on a remote engine, redirections to container addresses are reported with 
     await cli(name, 'CONFIG', 'SET', 'cluster-preferred-endpoint-type', 'ip');
   }
   const away = await awayEngine();
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: { DOCKER_HOST: away.url }, home: homedir() }),
     log: testLog,
-    discovery: () => ({ enabled: true, ignore: [] }),
+    discoverySettings: () => ({ enabled: true, ignorePatterns: [] }),
   });
   const there = new Watch({ monitor });
   try {
@@ -143,7 +143,7 @@ test('on a remote engine, redirections to container addresses are reported with 
       'found there',
       async () => {
         await monitor.refresh();
-        return hand.of('a', monitor).nodes.every((n) => n.answer.kind === 'data');
+        return hand.of('a', monitor).nodes.every((n) => n.pollResult.kind === 'data');
       },
       60_000,
     );

@@ -67,7 +67,7 @@ export class BrokenCluster {
   async fill(at: NodeSnapshot, slot: number, count: number, mark = ''): Promise<void> {
     const connection = await this.fixture.monitor.connectionTo(at.id);
     const sets = this.#keysIn(slot, count, mark).flatMap((key) => [['ASKING'], ['SET', key, key]]);
-    for (const reply of await connection.batch(sets, 20_000)) expect(reply).toBe('OK');
+    for (const reply of await connection.runAllSettled(sets, 20_000)) expect(reply).toBe('OK');
   }
 
   /** Moves some keys of a slot, as an interrupted operation would have done. */

@@ -24,7 +24,7 @@ test('two sentinels and odd timeouts are only advice, and a repair restores the 
   expect(await findingsOf(t.name)).toEqual(
     expect.arrayContaining(['too-few-sentinels info', 'sentinel-timeouts info']),
   );
-  const sentinel = node(t, (n) => n.intended === 'sentinel');
+  const sentinel = node(t, (n) => n.intendedRole === 'sentinel');
   await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'quorum', '3');
   await succeed('repair', t.name, '--yes');
   const settings = String(await fixture.run(sentinel, 'SENTINEL', 'MASTER', t.name));

@@ -43,7 +43,7 @@ async function stray(at: NodeSnapshot, owner: NodeSnapshot, key: string, value: 
   const slot = String(keySlot(key));
   await say(at, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', clusterId(owner));
   const connection = await fixture.monitor.connectionTo(at.id);
-  const replies = await connection.batch([['ASKING'], ['SET', key, value]]);
+  const replies = await connection.runAllSettled([['ASKING'], ['SET', key, value]]);
   expect(replies).toEqual(['OK', 'OK']);
   await say(at, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
 }
@@ -64,8 +64,10 @@ function keyOf(m: NodeSnapshot): string {
 const well = (topologyId = id) =>
   fixture.see(topologyId, 'nothing open, all served', 20_000, (t) =>
     t.nodes.every(
-      ({ answer }) =>
-        answer.kind === 'data' && answer.cluster?.state === 'ok' && answer.cluster.open.length === 0,
+      ({ pollResult }) =>
+        pollResult.kind === 'data' &&
+        pollResult.cluster?.state === 'ok' &&
+        pollResult.cluster.open.length === 0,
     ),
   );
 
@@ -93,7 +95,7 @@ test('keys in numbered databases count: an unserved slot goes to the node that h
     await say(at, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', clusterId(from));
     const connection = await fixture.monitor.connectionTo(at.id);
     const commands = [['SELECT', database], ['ASKING'], ['SET', key, 'kept'], ['SELECT', '0']];
-    expect(await connection.batch(commands)).toEqual(['OK', 'OK', 'OK', 'OK']);
+    expect(await connection.runAllSettled(commands)).toEqual(['OK', 'OK', 'OK', 'OK']);
     await say(at, 'CLUSTER', 'SETSLOT', String(slot), 'STABLE');
   };
   const cover = { kind: 'coverSlots', slots: [[slot, slot]] } as const;
@@ -103,7 +105,7 @@ test('keys in numbered databases count: an unserved slot goes to the node that h
   const connection = await fixture.monitor.connectionTo(holder.id);
   expect(
     (
-      await connection.batch([
+      await connection.runAllSettled([
         ['SELECT', '1'],
         ['GET', tag],
         ['SELECT', '0'],
@@ -124,7 +126,7 @@ test('keys in numbered databases count: an unserved slot goes to the node that h
     ['SELECT', '0'],
     ['GET', `${tag}a`],
   ];
-  expect(await heir.batch(read)).toEqual(['OK', 'kept', 'OK', 'kept']);
+  expect(await heir.runAllSettled(read)).toEqual(['OK', 'kept', 'OK', 'kept']);
 }, 90_000);
 
 test.each(['owner', 'other'] as const)(
@@ -152,7 +154,12 @@ test.each(['owner', 'other'] as const)(
     };
     await repairer.repair(id, await repairOf('open-slots'));
     expect(shown).toMatchObject([
-      { key, slot, owner: { node: owner.name, value: 'string "one"' }, other: { value: 'string "two"' } },
+      {
+        key,
+        slot,
+        ownerValue: { node: owner.name, summary: 'string "one"' },
+        otherValue: { summary: 'string "two"' },
+      },
     ]);
     expect(await say(owner, 'GET', key)).toBe(verdict === 'owner' ? 'one' : 'two');
     expect(await say(owner, 'GET', `{${key}}only-there`)).toBe('three');
@@ -179,7 +186,7 @@ test('the advice for a key with two values keeps the one that clients see', {
     `To keep it, send ASKING and then DEL for the key to ${other.name}, over one connection.`,
   );
   const connection = await fixture.monitor.connectionTo(other.id);
-  expect(await connection.batch([['ASKING'], ['DEL', key]])).toEqual(['OK', 1]);
+  expect(await connection.runAllSettled([['ASKING'], ['DEL', key]])).toEqual(['OK', 1]);
   await repairer.repair(id, await repairOf('open-slots'));
   expect(await say(owner, 'GET', key)).toBe('one');
   await well();
@@ -288,16 +295,16 @@ test.each([
     await say(one, 'CONFIG', 'SET', name, value);
     await fixture.see(id, 'the others know it', 20_000, (t) =>
       t.nodes.every(
-        ({ answer }) =>
-          answer.kind === 'data' &&
-          answer.cluster?.peers.some(
+        ({ pollResult }) =>
+          pollResult.kind === 'data' &&
+          pollResult.cluster?.peers.some(
             (p) => p.id === clusterId(one) && [p.ip, String(p.port)].includes(value),
           ),
       ),
     );
     const wrong = await repairer.wrong(id);
     expect(wrong.map((f) => f.rule)).toEqual(['misannounced']);
-    expect(wrong[0]?.evidence.map((e) => e.words)[0]).toBe(`${name} ${value}`);
+    expect(wrong[0]?.evidence.map((e) => e.content)[0]).toBe(`${name} ${value}`);
     await repairer.repair(id, await repairOf('misannounced'));
     await well();
     expect(await repairer.wrong(id)).toEqual([]);
@@ -352,7 +359,7 @@ test('most masters are lost: replicas take over, and slots of a silent owner are
   const plan = await repairer.plan(id, repair);
   if (plan.kind !== 'repair') throw new Error('a plan');
   expect(plan.steps.map((s) => s.kind)).toEqual(['takeOver', 'takeOver']);
-  expect(plan.costs.map((t) => render(t)).join()).toContain('TAKEOVER: no vote takes place');
+  expect(plan.sideEffects.map((t) => render(t)).join()).toContain('TAKEOVER: no vote takes place');
   await repairer.repair(id, repair);
   await startNodes({ monitor: fixture.monitor, operation: work() }, [one.id, two.id]);
   await well();

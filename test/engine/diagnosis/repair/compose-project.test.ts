@@ -21,7 +21,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  app.sessions.dispose();
+  app.engineSessions.dispose();
   await hand.dispose();
 }, 60_000);
 
@@ -52,7 +52,7 @@ async function repairAll(name: string): Promise<RepairOutcome> {
   return repairTopology(app, hand.of(name).id, {}, work());
 }
 
-const outcome = ({ repaired, remaining, resolved }: RepairOutcome) => ({
+const outcome = ({ repaired, remainingProblems: remaining, isResolved: resolved }: RepairOutcome) => ({
   repaired: repaired.map(({ finding }) => finding.rule).sort(),
   remaining: remaining.map(({ rule }) => rule),
   resolved,
@@ -119,7 +119,9 @@ test('sentinels with one id that monitor 127.0.0.1 find the master and each othe
     remaining: [],
     resolved: true,
   });
-  expect(result.edits.map((edit) => render(edit)).join()).toContain('to “sentinel monitor main db 6379 2”');
+  expect(result.manualEdits.map((edit) => render(edit)).join()).toContain(
+    'to “sentinel monitor main db 6379 2”',
+  );
   expect(await hand.cli('s1', '-p', '26379', 'SENTINEL', 'MASTER', 'main')).toContain(
     'num-other-sentinels\n2\nquorum\n2',
   );

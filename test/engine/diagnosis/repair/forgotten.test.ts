@@ -15,7 +15,7 @@ test.concurrent.each(['redis:7.0', 'redis:8.0'])(
     );
     const send = async (node: string, ...words: string[]) =>
       (await succeed('cli', name, '--node', node, ...words)).trim();
-    const lost = nodes.find(({ intended }) => intended === 'replica')?.name ?? '';
+    const lost = nodes.find(({ intendedRole: intended }) => intended === 'replica')?.name ?? '';
     const id = await send(lost, 'CLUSTER', 'MYID');
     await succeed('pause', name, lost);
     // From 7.2 on, the others may have heard of it already.

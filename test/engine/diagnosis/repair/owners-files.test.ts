@@ -17,14 +17,14 @@ test('a repair keeps what the owner wrote, and lists the file that it changes, w
 
   const result = await repairTopology(project.app, id, {}, work());
   const remarks = result.remarks.map((remark) => render(remark)).join('\n');
-  expect([result.resolved, result.changedFiles]).toEqual([true, [file]]);
+  expect([result.isResolved, result.changedFiles]).toEqual([true, [file]]);
   expect(await replica.read()).toBe('replicaof a 6379\nreplica-read-only no\nmasterauth first-secret\n');
   expect(remarks).toContain(`${file} now contains a password`);
   expect(remarks).not.toContain('first-secret');
 
   const finding = /left as you configured it.*: (writable-replica-\w+)/.exec(remarks)?.[1] ?? 'not named';
-  const named = await repairTopology(project.app, id, { finding }, work());
-  expect([named.resolved, named.changedFiles]).toEqual([true, [file]]);
+  const named = await repairTopology(project.app, id, { findingNameOrId: finding }, work());
+  expect([named.isResolved, named.changedFiles]).toEqual([true, [file]]);
   expect(await replica.read()).toContain('replica-read-only yes');
   expect(named.remarks.map((remark) => render(remark)).join()).not.toContain('password');
 });

@@ -56,9 +56,11 @@ const containers = () =>
 const well = () =>
   hand.until('b has what a has', async () => {
     await hand.monitor.refresh();
-    const { answer } = hand.node('b');
-    const isReplica = answer.kind === 'data' && answer.replication.role === 'replica';
-    return isReplica && answer.replication.link === 'up' && (await hand.cli('b', 'GET', 'k')) === 'v';
+    const { pollResult } = hand.node('b');
+    const isReplica = pollResult.kind === 'data' && pollResult.replication.role === 'replica';
+    return (
+      isReplica && pollResult.replication.linkStatus === 'up' && (await hand.cli('b', 'GET', 'k')) === 'v'
+    );
   });
 
 /** Somebody who cancels when the operation looks for the n-th time (from 0) whether it is to go on. */

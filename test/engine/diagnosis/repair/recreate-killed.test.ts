@@ -54,7 +54,7 @@ testRows([forRelease([0]), [250], forRelease([600])])(
     expect(fixture.get(id).nodes.map((n) => n.name)).toEqual(names);
     if (master().container?.state !== 'running')
       await startNodes({ monitor: fixture.monitor, operation: work() }, [master().id]);
-    await fixture.see(id, 'it responds', 20_000, (t) => t.nodes[0]?.answer.kind === 'data');
+    await fixture.see(id, 'it responds', 20_000, (t) => t.nodes[0]?.pollResult.kind === 'data');
     expect(await fixture.run(master(), 'GET', 'k')).toBe('v');
     await repairer.repair(id, { kind: 'recreateWithVolume', nodes: [master().id] });
     expect(await fixture.run(master(), 'GET', 'k')).toBe('v');

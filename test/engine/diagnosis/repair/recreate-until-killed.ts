@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { Repairer } from '../../../fixtures/repairer';
 import { testLog } from '../../../lab/test-log';
 
@@ -9,7 +9,7 @@ import { testLog } from '../../../lab/test-log';
  */
 async function main(): Promise<void> {
   const [, , id = '', node = ''] = process.argv;
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

@@ -72,9 +72,11 @@ async function counter(): Promise<() => Promise<number[]>> {
 const well = () =>
   hand.until('linked again', async () => {
     await hand.monitor.refresh();
-    const { answer } = hand.node('b');
+    const { pollResult } = hand.node('b');
     return (
-      answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up'
+      pollResult.kind === 'data' &&
+      pollResult.replication.role === 'replica' &&
+      pollResult.replication.linkStatus === 'up'
     );
   });
 
@@ -138,8 +140,8 @@ test('a write that gets past the pause after the last save is reported as missin
   const ask = (...args: string[]) => hand.cli('a', '-p', String(port), ...args);
   let acknowledged = 0;
   // A client that runs by itself would hit the moment after the save only by chance.
-  const { save } = StoppingServer.prototype;
-  const saves = vi.spyOn(StoppingServer.prototype, 'save').mockImplementation(async function (
+  const { saveRdb: save } = StoppingServer.prototype;
+  const saves = vi.spyOn(StoppingServer.prototype, 'saveRdb').mockImplementation(async function (
     this: StoppingServer,
   ) {
     await save.call(this);

@@ -93,7 +93,7 @@ test('a master that the sentinels have replaced follows the new one only if the 
   const result = await repairTopology(
     project.app,
     project.of('b').id,
-    { finding },
+    { findingNameOrId: finding },
     { ...work(), acceptLoss: true },
   );
   expect(result.remarks.map((remark) => render(remark)).join()).toMatch(/is in the backup/);

@@ -12,7 +12,7 @@ test('one run gives masterauth to all replicas together, and then to the masters
     await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 1, auth: 'password' }),
     { password: 'a secret' },
   );
-  const { nodes } = await fixture.monitor.query(t.id);
+  const { nodes } = await fixture.monitor.queryNodesOrThrow(t.id);
   const replicas = nodes.filter((node) => observedRole(node) === 'replica');
   for (const node of nodes) await fixture.run(node, 'CONFIG', 'SET', 'masterauth', '');
   for (const node of replicas) await fixture.run(node, 'CLIENT', 'KILL', 'TYPE', 'master');

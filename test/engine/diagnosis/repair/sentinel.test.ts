@@ -34,8 +34,8 @@ const again = (n: NodeSnapshot) => node(fixture.get(id), (o) => o.id === n.id);
 const setting = async (n: NodeSnapshot, option: string) =>
   ((await fixture.run(n, 'CONFIG', 'GET', option)) as string[])[1];
 const view = (n: NodeSnapshot) => {
-  const { answer } = again(n);
-  return answer.kind === 'sentinel' ? answer.views[0] : undefined;
+  const { pollResult } = again(n);
+  return pollResult.kind === 'sentinel' ? pollResult.masterViews[0] : undefined;
 };
 const sentinelIds = () => nodes('sentinel').map((s) => s.id);
 
@@ -126,8 +126,10 @@ test('while there are two masters, sentinels are left alone', {
     20_000,
     (t) =>
       t.nodes.every(
-        ({ answer }) =>
-          answer.kind !== 'data' || answer.replication.role === 'master' || answer.replication.link === 'up',
+        ({ pollResult }) =>
+          pollResult.kind !== 'data' ||
+          pollResult.replication.role === 'master' ||
+          pollResult.replication.linkStatus === 'up',
       ) && nodes('replica').length === 2,
   );
 });
@@ -141,8 +143,8 @@ test('repairs fix a replica of a replica, a writable replica and one that may ne
   const master = one('master').id;
   await repairer.repair(id, { kind: 'repoint', replicas: [second.id], master });
   await repairer.repair(id, { kind: 'makeReadOnly', nodes: [second.id] });
-  expect(again(second).answer).toMatchObject({
-    replication: { masterPort: one('master').port, link: 'up', readOnly: true },
+  expect(again(second).pollResult).toMatchObject({
+    replication: { masterPort: one('master').port, linkStatus: 'up', readOnly: true },
   });
   for (const r of [first, second]) await fixture.run(r, 'CONFIG', 'SET', 'replica-priority', '0');
   await fixture.monitor.queryNodes(id);

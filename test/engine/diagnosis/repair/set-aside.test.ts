@@ -119,7 +119,7 @@ test('a master that has new keys stays, and the advice saves the data of the old
 }, async () => {
   const aside = await emptyInItsPlace();
   await hand.cli('a', 'SET', 'new', 'v');
-  const { remedy, commands = [] } = await finding();
+  const { remedy, shellCommands: commands = [] } = await finding();
   expect(remedy.kind).toBe('advice');
   const cwd = await hand.folder({});
   execFileSync('sh', ['-c', commands.join('\n')], { cwd });

@@ -36,12 +36,12 @@ async function failOver({ id }: TopologySnapshot, old: NodeSnapshot): Promise<No
   await fixture.run(heir, 'CLUSTER', 'FAILOVER');
   await fixture.see(id, 'the replica has taken over', 20_000, ({ nodes }) =>
     nodes.every(
-      ({ answer }) =>
-        answer.kind === 'data' &&
-        answer.cluster?.peers.some(
+      ({ pollResult }) =>
+        pollResult.kind === 'data' &&
+        pollResult.cluster?.peers.some(
           (peer) => peer.masterId === myselfEntryOf(heir)?.id && peer.id === myselfEntryOf(old)?.id,
         ) &&
-        (answer.replication.role === 'master' || answer.replication.link === 'up'),
+        (pollResult.replication.role === 'master' || pollResult.replication.linkStatus === 'up'),
     ),
   );
   return heir;
@@ -203,7 +203,7 @@ test(
           (
             await (
               await fixture.monitor.connectionTo(at.id)
-            ).batch([['SELECT', '3'], ...commands, ['SELECT', '0']])
+            ).runAllSettled([['SELECT', '3'], ...commands, ['SELECT', '0']])
           ).at(-2);
         await inDatabase(owner, ['SET', `${FIRST}same`, 'v']);
         expect(await repairer.rules(t.id)).not.toContain('stranded-keys');

@@ -21,12 +21,12 @@ test('a repair says which nodes it will start, and afterwards what it did, in th
     (await fixture.monitor.queryNodes(id)) ?? fixture.get(id),
     fixture.monitor.now(),
   ).find(({ what }) => render(what) === 'No master is responding');
-  const { examinedTopology, finding, plan } = await planRepairs(app, id, { finding: lost?.id ?? '' }).then(
-    ({ plans }) => requireTopologyExists(plans[0]),
-  );
+  const { examinedTopology, finding, plan } = await planRepairs(app, id, {
+    findingNameOrId: lost?.id ?? '',
+  }).then(({ plans }) => requireTopologyExists(plans[0]));
   expect(render(describeRepair(finding.remedy.repair, examinedTopology.nodes))).toBe(`Start ${master}.`);
   const { summary: done } = await applyRepair(app, examinedTopology, finding, plan);
   expect(render(done)).toBe(`Started ${master}`);
-  expect(app.activity.latest(id, 10).map(({ what }) => render(what))).toContain(`Started ${master}`);
-  app.sessions.dispose();
+  expect(app.activity.latestEntries(id, 10).map(({ what }) => render(what))).toContain(`Started ${master}`);
+  app.engineSessions.dispose();
 }, 60_000);

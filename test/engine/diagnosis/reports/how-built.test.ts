@@ -78,15 +78,15 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
     const spec = await fixture.spec(shape, image, changes);
     const password = spec.auth === 'password' ? PASSWORD : undefined;
     const created = await fixture.create(spec, { password });
-    await failOver(app, created, node(created, (n) => n.intended === 'replica').id, work());
+    await failOver(app, created, node(created, (n) => n.intendedRole === 'replica').id, work());
     const markdown = await explain(created.id);
     const original = fixture.get(created.id);
     expect(markdown.match(/.*See the server’s documentation.*/g)).toBeNull();
-    const { users = {} } = await fixture.monitor.credentials.secretsOf(original.id);
+    const { userPasswords: users = {} } = await fixture.monitor.credentials.secretsOf(original.id);
     for (const secret of ['wordz', IN_HEX, ...Object.values(users)]) expect(markdown).not.toContain(secret);
     expect(markdown, 'the hash of a password').not.toMatch(/[0-9a-f]{64}/);
     await removeTopologyResources(await fixture.engine(), original.id);
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
 
     const { id } = await createTopology(
       { monitor: fixture.monitor, operation: work() },
@@ -105,7 +105,10 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
     const blanks = new Map(
       original.nodes.map((n) => [n.container?.ip ?? '', findNodeByName(fresh, n.name).container?.ip ?? '']),
     );
-    blanks.set('<password>', (await fixture.monitor.credentials.secretsOf(id)).users?.sentinel ?? IN_HEX);
+    blanks.set(
+      '<password>',
+      (await fixture.monitor.credentials.secretsOf(id)).userPasswords?.sentinel ?? IN_HEX,
+    );
     await follow(markdown, fresh, blanks);
 
     await waitUntilTopologyVerified({ monitor: fixture.monitor, operation: work() }, id, PATIENCE.timeout);
@@ -121,7 +124,7 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
 test('a timeout with two masters names the check as failed', { tags: ['release'] }, async () => {
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   await fixture.run(
-    node(topology, (n) => n.intended === 'replica'),
+    node(topology, (n) => n.intendedRole === 'replica'),
     'REPLICAOF',
     'NO',
     'ONE',

@@ -31,8 +31,8 @@ const sectionOf = (report: string, title: string): string =>
 test('a report has the nodes, their configuration, their replies, and the failover of an earlier command', {
   tags: ['core'],
 }, async () => {
-  const old = node(topology, (n) => n.intended === 'master');
-  const heir = node(topology, (n) => n.intended === 'replica');
+  const old = node(topology, (n) => n.intendedRole === 'master');
+  const heir = node(topology, (n) => n.intendedRole === 'replica');
   await succeed('failover', topology.name);
   await fixture.run(heir, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
   const file = join(folder, 'report.md');
@@ -65,7 +65,7 @@ test('a report has the nodes, their configuration, their replies, and the failov
 });
 
 test('the commands have the sentinels’ current settings, also those that are back at the default', async () => {
-  for (const sentinel of topology.nodes.filter((n) => n.intended === 'sentinel'))
+  for (const sentinel of topology.nodes.filter((n) => n.intendedRole === 'sentinel'))
     await fixture.run(
       sentinel,
       'SENTINEL',

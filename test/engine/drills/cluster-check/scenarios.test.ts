@@ -97,7 +97,7 @@ const CURRENT_PYTHON: readonly Scenario[] = [
 ];
 
 const app = createApplication({}, silentLog);
-const operation = { signal: NEVER_ABORTED, step: () => {} };
+const operation = { signal: NEVER_ABORTED, reportStep: () => {} };
 
 let single: TestTopology;
 let cluster: TestTopology;
@@ -139,7 +139,7 @@ async function compare(
   // As `run --check-cluster` does it, but without a new server for each scenario.
   const { id } = await prepareTopologyForChange(app, single.name, operation);
   const access = await prepareProgramConnectionSettings(app.monitor, id, tmpdir());
-  const recording = await startClusterCheck(app, id, [], operation, { access });
+  const recording = await startClusterCheck(app, id, [], operation, { connectionSettings: access });
   onTestFinished(recording.close);
   const alone = await runOn(single, recording.variables);
   expect(alone.code, alone.stderr).toBe(0);

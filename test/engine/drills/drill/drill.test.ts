@@ -170,7 +170,7 @@ test('a drill writes only to the master that the sentinels monitor, not to a sec
   await expect.poll(replication).toContain('connected_slaves:1');
   for (const sentinel of sentinels) await fixture.run(sentinel, 'SENTINEL', 'RESET', '*');
   const known = async () =>
-    allSentinelViews(await fixture.monitor.query(t.id)).map(({ view }) => [
+    allSentinelViews(await fixture.monitor.queryNodesOrThrow(t.id)).map(({ view }) => [
       view.replicas.length,
       view.otherSentinels.length,
     ]);
@@ -247,7 +247,7 @@ test('a node that shares its network is paused instead of disconnected, and the 
   const master = masterOf(fixture.get(t.id));
   const cutOff = await run(t, master, 'cutOff');
   expect(cutOff.masterAfter).toBe(
-    t.nodes.find(({ id, intended }) => id !== master.id && intended !== 'sentinel')?.name,
+    t.nodes.find(({ id, intendedRole: intended }) => id !== master.id && intended !== 'sentinel')?.name,
   );
   expect(render(describeDrillOutcome(flaky))).toContain('was frozen again and again:');
   expect(render(describeDrillOutcome(cutOff))).toContain(`${master.name} was frozen:`);
@@ -280,7 +280,7 @@ test('the keys of a dead client are deleted on whichever of two masters it wrote
   for (const node of t.nodes) await fixture.run(node, 'SET', 'drill:0', '0');
   const cleaner = new DrillClientConnections(fixture.monitor, true);
   onTestFinished(() => cleaner.close());
-  await removeDrillKeys(await fixture.monitor.query(t.id), 'drill', cleaner);
+  await removeDrillKeys(await fixture.monitor.queryNodesOrThrow(t.id), 'drill', cleaner);
   expect(await Promise.all(t.nodes.map((node) => fixture.run(node, 'DBSIZE')))).toEqual([0, 0]);
 });
 
@@ -306,7 +306,7 @@ test('an interrupted drill that cannot be undone is reported, and undone by a la
   const app = createHeadlessApplication(new Fixture().monitor, 'a command', '1.1.0');
   onTestFinished(() => app.close());
   const notes = async (): Promise<unknown[]> => {
-    await app.monitor.relist();
+    await app.monitor.relistTopologies();
     return interruptedDrillRemarks(app, t.id);
   };
   const undoWith = async (rule: string): Promise<string> => {
@@ -337,7 +337,7 @@ describeRows<[Fault]>([
     await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '100000000');
     await killDuringDrill(t, master, fault);
     const interrupted = async () => {
-      await fixture.monitor.relist();
+      await fixture.monitor.relistTopologies();
       return fixture.monitor.store.interruptedDrills.filter((drill) => drill.node === master.id);
     };
     await expect.poll(interrupted, { timeout: 10_000 }).toMatchObject([{ fault }]);

@@ -27,7 +27,7 @@ async function splitBrain(t: TopologySnapshot) {
   const result = JSON.parse(stdout);
   expect(result.recovered).toBe(true);
   expectLost(result.lostWrites);
-  const now = await fixture.monitor.query(t.id, { relist: true });
+  const now = await fixture.monitor.queryNodesOrThrow(t.id, { relist: true });
   expect(now.partition).toBeUndefined();
   expect(now.nodes.filter((node) => observedRole(node) === 'master').map(({ id }) => id)).toContain(heir.id);
   return result;
@@ -50,7 +50,7 @@ testRows<[Spec['shape'], string, Partial<Spec>]>([
 test('min-replicas-to-write limits the loss', { tags: ['release'], timeout: 180_000 }, async () => {
   const t = await create('sentinel', 'redis:7.0', { ...quick, clients: 'containers' });
   const unlimited = await splitBrain(t);
-  const now = await fixture.monitor.query(t.id);
+  const now = await fixture.monitor.queryNodesOrThrow(t.id);
   await fixture.run(headOf(now), 'CONFIG', 'SET', 'min-replicas-to-write', '1', 'min-replicas-max-lag', '1');
   const limited = await splitBrain(now);
   expect(limited.lostWrites).toBeGreaterThan(0);
@@ -70,11 +70,13 @@ test('the next command heals the partition of a killed drill, and backs up what 
   await expect
     .poll(() => fixture.run(heir, 'INFO', 'replication'), { timeout: 30_000 })
     .toContain('role:master');
-  expect((await fixture.monitor.query(t.id, { relist: true })).partition?.nodes).toEqual([headOf(t).id]);
+  expect((await fixture.monitor.queryNodesOrThrow(t.id, { relist: true })).partition?.cutOffNodeIds).toEqual([
+    headOf(t).id,
+  ]);
   const { stderr } = await cli('status', t.name);
   const backups = await backupsOf(fixture, t);
   for (const id of backups) await deleteBackup(await fixture.engine(), id);
   expect(stderr).toContain('Its fault was undone, and its keys were deleted');
   expect(backups).toHaveLength(1);
-  expect((await fixture.monitor.query(t.id, { relist: true })).partition).toBeUndefined();
+  expect((await fixture.monitor.queryNodesOrThrow(t.id, { relist: true })).partition).toBeUndefined();
 });

@@ -160,7 +160,7 @@ test.each(['sentinel', 'cluster'] as const)(
 function endpointCode(library: Library, port: string | undefined): string {
   const direct = buildConnectionInfo(topology('sentinel', []), 'host', false);
   const info: ConnectionInfo = connectionThroughEndpoint(direct, { host: '127.0.0.1', port: Number(port) });
-  return CONNECTION_CODE_GENERATORS.find(({ name }) => name.startsWith(library))?.code(info) ?? '';
+  return CONNECTION_CODE_GENERATORS.find(({ name }) => name.startsWith(library))?.generateCode(info) ?? '';
 }
 
 async function drillThroughEndpoint(wanted: readonly Program[]): Promise<void> {

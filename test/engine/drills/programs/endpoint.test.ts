@@ -13,8 +13,8 @@ import { currentRedisPy } from './current-redis-py';
 
 const SMALL = { image: 'redis:8.6', replicas: 1 };
 
-const { timeout = '', readOnly = '' } =
-  CLIENT_LIBRARIES.find(({ title }) => title === 'ioredis')?.endpoint ?? {};
+const { timeout = '', readOnlyErrorOption: readOnly = '' } =
+  CLIENT_LIBRARIES.find(({ title }) => title === 'ioredis')?.endpointReconnectCode ?? {};
 
 const optionsOf = (line: string): RedisOptions => new Function(`return { ${line} }`)();
 

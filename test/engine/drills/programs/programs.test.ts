@@ -5,7 +5,7 @@ import type { Application } from '../../../../src/core/application';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { Spec } from '../../../../src/core/model/spec';
 import { topologyStructure } from '../../../../src/core/model/topology';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
@@ -28,7 +28,8 @@ endPrograms();
 
 const ALL = { timeout: 180_000 };
 
-const named = (all: readonly ProgramImpact[] = [], name: string) => all.find((one) => one.name === name);
+const named = (all: readonly ClientProgramImpact[] = [], name: string) =>
+  all.find((one) => one.name === name);
 
 test('after a failover, a Sentinel client is seen on the new master, and one with a fixed address as gone', {
   tags: ['prefer-docker'],
@@ -41,7 +42,7 @@ test('after a failover, a Sentinel client is seen on the new master, and one wit
     (
       await listConnectedPrograms(
         fixture.monitor,
-        t.nodes.filter(({ answer }) => answer.kind === 'data'),
+        t.nodes.filter(({ pollResult }) => pollResult.kind === 'data'),
       )
     )
       .map(({ name }) => name)
@@ -87,7 +88,7 @@ test(
       expect(impact).toMatchObject({ name: 'ioredis', outcome: 'back' });
       expect(impact?.node).not.toBe(master?.name);
       expectSameTimes(program, impact, report.at);
-      expect(activity.latest(t.id, 100).flatMap(({ programs }) => programs ?? [])).toEqual([report]);
+      expect(activity.latestEntries(t.id, 100).flatMap(({ programs }) => programs ?? [])).toEqual([report]);
     } finally {
       activity.dispose();
     }
@@ -103,7 +104,7 @@ test('the list of programs shows who follows a failover, and who does not come b
   const list = new ConnectedProgramList(fixture.monitor, () => {});
   const listed = async () => {
     list.update((await fixture.monitor.queryNodes(t.id)) ?? t);
-    return list.current.map(({ name, connections, goneAt }) => [
+    return list.current.map(({ name, connectionCountByNode: connections, goneAt }) => [
       name,
       goneAt ? 'gone' : Object.keys(connections).join(),
     ]);
@@ -141,7 +142,7 @@ interface DrillPrograms {
   /** The programs with a usual mistake. */
   readonly bad: readonly string[];
   /** What else the report must say. */
-  readonly details?: readonly Partial<ProgramImpact>[];
+  readonly details?: readonly Partial<ClientProgramImpact>[];
 }
 
 const JAVASCRIPT: DrillPrograms = {

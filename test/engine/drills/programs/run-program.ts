@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterEach, expect } from 'vitest';
 import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { PYTHON } from '../../../fixtures/client-programs';
 import { requireContainerAddresses } from '../../../lab/container-addresses';
@@ -75,7 +75,7 @@ export async function startPrograms(topology: TopologySnapshot, ...kinds: string
 /** A report's times are within a second of the program's own, and another one for a machine with other tests on it. ms */
 const TOLERANCE = 2000;
 
-export function expectSameTimes(program: Program, impact: ProgramImpact | undefined, at: number): void {
+export function expectSameTimes(program: Program, impact: ClientProgramImpact | undefined, at: number): void {
   expect(impact, program.name).toBeDefined();
   const own = program.longestWait(at);
   const both = `${program.name} waited ${own} ms, and the report says ${JSON.stringify(impact)}`;

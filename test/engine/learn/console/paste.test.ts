@@ -6,7 +6,7 @@ import { observedRole } from '../../../../src/core/model/topology';
 import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
 import { createHeadlessApplication } from '../../../../src/features';
 import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
@@ -26,7 +26,7 @@ async function begin(shape: TopologyShape): Promise<void> {
   fixture = new Fixture();
   app = createHeadlessApplication(fixture.monitor, 'a window', '0');
   const spec = {
-    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-paste'), 'redis:8.0'),
+    ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], uniqueName('t-paste'), 'redis:8.0'),
     ...nextPorts(),
   };
   me = new Typist(
@@ -38,7 +38,7 @@ async function begin(shape: TopologyShape): Promise<void> {
 
 afterEach(async () => {
   me.session.close();
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   await removeTopologyResources(await fixture.engine(), me.id);
   await app.close();
 });

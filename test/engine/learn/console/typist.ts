@@ -60,23 +60,25 @@ export class Typist {
 
   /** Pastes text and confirms it as proposed. Every command must work. `on` is the position of its node. */
   async paste(text: string, { ticksAll = false } = {}): Promise<(ConsoleEntry & { readonly on: number })[]> {
-    const topology = await this.app.monitor.query(this.id);
-    const current = requireTopologyExists(topology.nodes.find(({ answer }) => answer.kind === 'data'));
+    const topology = await this.app.monitor.queryNodesOrThrow(this.id);
+    const current = requireTopologyExists(
+      topology.nodes.find(({ pollResult: answer }) => answer.kind === 'data'),
+    );
     const list = await this.session.listCommands(current.id);
     const setting = {
       topology,
       consoleNode: current,
-      list,
+      commandList: list,
       chosenNodeNames: {},
-      remembered: this.remembered,
+      rememberedNodeNames: this.remembered,
       progress: INITIAL_PASTE_PROGRESS,
     };
-    const { commands, names } = planPaste(parsePastedText(text, list), setting);
-    expect(commands.flatMap(({ obstacle }) => obstacle ?? [])).toEqual([]);
+    const { commands, nodeNamesToRemember: names } = planPaste(parsePastedText(text, list), setting);
+    expect(commands.flatMap(({ whyCannotRun: obstacle }) => obstacle ?? [])).toEqual([]);
     this.remembered = names;
     const ran = [];
     for (const { node, line } of pasteLinesToSend(
-      commands.filter(({ caution }) => ticksAll || !caution),
+      commands.filter(({ reasonToSkip: caution }) => ticksAll || !caution),
       {},
     )) {
       const entry = await this.session.run(node.id, line, { isPasted: true });

@@ -82,7 +82,7 @@ class Attempt {
       const end = Date.now() + STEP_MS;
       while (me.done === i) {
         if (!(await this.followHint(step))) await sleep(250);
-        const missing = findStepShortcomings(step, me.now).map(({ what }) => render(what));
+        const missing = findStepShortcomings(step, me.now).map(({ message: what }) => render(what));
         expect(Date.now(), `${step} is not ticked: ${missing.join(' ')}`).toBeLessThan(end);
       }
       await this.checkTicks();
@@ -122,7 +122,7 @@ class Attempt {
   private explanations(): string[] {
     const step = currentBuiltInStep(this.me.now);
     const found = step ? findStepShortcomings(step, this.me.now) : [];
-    return found.filter(({ isMistake }) => isMistake).map(({ what }) => render(what));
+    return found.filter(({ isMistake }) => isMistake).map(({ message: what }) => render(what));
   }
 
   /** @returns whether there was one */

@@ -62,7 +62,7 @@ export async function learnerOf(plan: ExercisePlan | undefined) {
       ),
     async type(on: string, line: string): Promise<string> {
       const replies = [];
-      for (const node of requireSelectedNodes(on, await app.monitor.query(id))) {
+      for (const node of requireSelectedNodes(on, await app.monitor.queryNodesOrThrow(id))) {
         const index = typist.nodes.findIndex((one) => one.id === node.id);
         replies.push(...(await typist.type(index, fillExercisePlaceholders(line, topology()))).reply);
       }

@@ -10,7 +10,7 @@ import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in
 import { createHeadlessApplication } from '../../../../src/features';
 import { transcriptOf } from '../../../../src/learn/console/transcript';
 import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import type { ExerciseReport } from '../../../../src/learn/report/exercise-report';
@@ -37,7 +37,7 @@ function openWindow(): void {
 
 beforeEach(openWindow);
 afterEach(async () => {
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   for (const { id, session } of learners.splice(0)) {
     session.close();
     await removeTopologyResources(await fixture.engine(), id);
@@ -47,7 +47,7 @@ afterEach(async () => {
 
 async function begin(shape: TopologyShape): Promise<void> {
   const spec = {
-    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), 'redis:8.0'),
+    ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), 'redis:8.0'),
     ...nextPorts(),
   };
   me = new Typist(

@@ -92,7 +92,7 @@ test('the furthest attempt outlives its topology, and every attempt is counted',
   await remove(first);
 
   const second = await begin(plan);
-  expect((await inNewWindow(plan)).results).toMatchObject([{ done: 1, count: 3 }]);
+  expect((await inNewWindow(plan)).results).toMatchObject([{ doneStepCount: 1, totalSteps: 3 }]);
   await endExercise(second.app, second.topology());
   await remove(second);
   const { app, data, words } = await inNewWindow(plan);
@@ -136,7 +136,7 @@ test('a wiring exercise has the same report after its topology is removed, even 
   const plan = copyOf(BUNDLED_EXERCISES.replication);
   const me = await begin(plan);
   for (const _ of plan.steps) await solveStepForLearner(me.app, me.topology(), work());
-  await me.app.sessions.main.flush();
+  await me.app.engineSessions.main.flush();
   await storeExerciseResult(me.app, me.id);
   const topology = me.topology();
   await runNodeAction(
@@ -170,7 +170,9 @@ test('an experiment and a repair are in one report, without the password or the 
   expect(open.words).toContain('master_link_status:down');
   expect(open.words).not.toMatch(/password|masterauth|No finding/i);
   await recordHelpRequest(me.app, me.id, 0, 'findings');
-  const login = await me.app.monitor.targetTo(requireTopologyExists(me.topology().nodes[0]).id)?.login?.();
+  const login = await me.app.monitor
+    .targetTo(requireTopologyExists(me.topology().nodes[0]).id)
+    ?.readLogin?.();
   const password = requireTopologyExists(login?.password);
   await me.type('replica2', `CONFIG SET masterauth ${password}`);
   await me.reads('1 done');

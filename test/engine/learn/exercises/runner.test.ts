@@ -56,7 +56,7 @@ test('a step needs its answer, its actions and its checks, and another window go
   await me.reads('GET n gives “1”, not 2 or more');
 
   const other = openWindow();
-  const topology = await other.monitor.query(me.id, { relist: true });
+  const topology = await other.monitor.queryNodesOrThrow(me.id, { relist: true });
   const progress = requireTopologyExists(topology.exercise);
   expect(progress.done).toBe(1);
   expect(exerciseNotesOfKind(progress, 'answer').map(({ choice }) => choice)).toEqual([2]);

@@ -14,7 +14,7 @@ import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import { createHeadlessApplication } from '../../../../src/features';
 import { endExercise, specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
@@ -54,7 +54,7 @@ afterEach(async () => {
 
 async function begin(shape: TopologyShape, image = 'redis:8.8'): Promise<void> {
   const spec = {
-    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), image),
+    ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), image),
     ...nextPorts(),
   };
   id = await startExercise(app, await withFreePortRanges(await fixture.engine(), spec), work());
@@ -167,7 +167,7 @@ test('a loopback address is explained, and its repair ticks the step', { tags: [
   await begin('replication');
   await type(1, `REPLICAOF 127.0.0.1 ${at(0).port}`);
   expect(await verdict()).toEqual(['error', expect.stringContaining('replicates from the loopback address')]);
-  expect((await repairTopology(app, id, {}, work())).resolved).toBe(true);
+  expect((await repairTopology(app, id, {}, work())).isResolved).toBe(true);
   expect(currentBuiltInStep(fixture.get(id))).toBe('secondReplica');
 });
 
@@ -215,7 +215,7 @@ test('after REPLICAOF NO ONE on the only replica, the finding has the command, a
   expect(seriousFindings(findings).map(({ why }) => render(why))).toEqual([
     expect.stringContaining(`“REPLICAOF ${address(0)}” on ${at(1).name}`),
   ]);
-  expect((await repairTopology(app, id, {}, work())).resolved).toBe(true);
+  expect((await repairTopology(app, id, {}, work())).isResolved).toBe(true);
 
   await type(1, 'REPLICAOF NO ONE');
   await type(1, 'SET shared 2');

@@ -10,7 +10,7 @@ import { formatHostPortArgs } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { transcriptOf } from '../../../../src/learn/console/transcript';
 import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { reportNodeInfosOf } from '../../../../src/learn/goals/layout';
 import { allRecordedNodeInfos } from '../../../../src/learn/report/exercise-result';
 import { groupCommandsByStep, successfulCommandsOf } from '../../../../src/learn/report/exercise-steps';
@@ -61,7 +61,7 @@ export class Student {
     const window = openWindow();
     const engine = await window.fixture.engine();
     const spec = {
-      ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), serverImage('redis:8.0')),
+      ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), serverImage('redis:8.0')),
       ...nextPorts(),
     };
     const me = new Student(

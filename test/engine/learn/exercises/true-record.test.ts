@@ -10,7 +10,7 @@ async function make(me: Student, ...moves: string[]): Promise<void> {
 
 async function isAskedToWrite(me: Student): Promise<void> {
   const said = async (): Promise<string[]> =>
-    findStepShortcomings('write', await me.look()).map(({ what }) => render(what));
+    findStepShortcomings('write', await me.look()).map(({ message: what }) => render(what));
   await expect.poll(said, { timeout: 40_000 }).toEqual([expect.stringContaining('its keys may be copies')]);
 }
 
@@ -40,7 +40,7 @@ test('a new window knows which keys were copied, when the server no longer shows
   await make(me, '0 replicaof no one', '0 config set repl-backlog-ttl 1');
   await me.see(
     'no history',
-    ({ nodes: [first] }) => first?.answer.kind === 'data' && !first.answer.replication.former,
+    ({ nodes: [first] }) => first?.pollResult.kind === 'data' && !first.pollResult.replication.formerHistory,
   );
   await make(me, '1 replicaof #0');
   await me.reload();

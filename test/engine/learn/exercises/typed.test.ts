@@ -11,7 +11,7 @@ import { requireContainer } from '../../../../src/core/model/topology';
 import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
 import { createHeadlessApplication } from '../../../../src/features';
 import { endExercise, specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { findStepShortcomings } from '../../../../src/learn/goals/progress';
@@ -36,7 +36,7 @@ function openWindow(): void {
 async function begin(shape: TopologyShape, image = 'redis:8.0'): Promise<void> {
   openWindow();
   const spec = {
-    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), image),
+    ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), image),
     ...nextPorts(),
   };
   me = new Typist(
@@ -48,7 +48,7 @@ async function begin(shape: TopologyShape, image = 'redis:8.0'): Promise<void> {
 
 afterEach(async () => {
   me.session.close();
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   await removeTopologyResources(await fixture.engine(), me.id);
   expect(await fixture.leftovers(me.id)).toEqual([]);
   await app.close();
@@ -122,12 +122,12 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
   await begin('sentinel');
   const toChange = (step: BuiltInExerciseStepId): string[] =>
     findStepShortcomings(step, fixture.get(me.id)).flatMap(
-      ({ what }) => render(what).match(/sentinel-\d/g) ?? [],
+      ({ message: what }) => render(what).match(/sentinel-\d/g) ?? [],
     );
   await me.followAdvice(1, `slaveof ${me.node(0).container?.ip} 1`, 'Despite the OK');
   await me.followAdvice(2, `slaveof ${me.address(1)}`, 'itself a replica');
   await reach('monitor');
-  await app.sessions.main.flush();
+  await app.engineSessions.main.flush();
   await me.type(0, 'info keyspace');
   await me.followAdvice(0, `sentinel monitor mymaster ${me.address(0)} 2`, 'Only sentinels');
   await me.followAdvice(4, `sentinel monitor mymaster ${me.address(1)} 2`, 'which is a replica');
@@ -185,7 +185,7 @@ test.for(['sentinel', 'cluster'] as const)(
     await removeTopologyResources(await fixture.engine(), me.id);
     try {
       for (const line of lines) await shell(line);
-      for (const { container, port, intended } of nodes) {
+      for (const { container, port, intendedRole: intended } of nodes) {
         const mode = shape === 'cluster' || intended === 'sentinel' ? shape : 'standalone';
         const ask = `docker exec ${names[0]} redis-cli -h ${container?.ip} -p ${port} INFO server`;
         await expect.poll(() => shell(ask), PATIENCE).toContain(`redis_mode:${mode}`);

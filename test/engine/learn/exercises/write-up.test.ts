@@ -69,7 +69,7 @@ test('all three parts are found, and each fault is named', async () => {
   const wrong = await repairer.wrong(cluster.id);
   expect(wrong.map((f) => f.rule).sort()).toEqual(['refuses-all', 'unassigned-slots']);
   // That the nodes do not agree stands in the evidence: each counts other slots as assigned.
-  const counts = wrong.find((f) => f.rule === 'unassigned-slots')?.evidence.map((said) => said.words);
+  const counts = wrong.find((f) => f.rule === 'unassigned-slots')?.evidence.map((said) => said.content);
   expect(new Set(counts).size).toBeGreaterThan(1);
 });
 
@@ -130,9 +130,11 @@ test('when the master fails another is promoted, and it comes back as a replica'
     'the old master follows the new',
     async () => {
       await hand.monitor.refresh();
-      const { answer } = hand.node('master');
+      const { pollResult } = hand.node('master');
       return (
-        answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up'
+        pollResult.kind === 'data' &&
+        pollResult.replication.role === 'replica' &&
+        pollResult.replication.linkStatus === 'up'
       );
     },
     60_000,

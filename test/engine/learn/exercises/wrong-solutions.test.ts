@@ -13,7 +13,7 @@ import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { createHeadlessApplication } from '../../../../src/features';
 import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
 import { writeExerciseProgress } from '../../../../src/learn/exercises/exercise-records';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { findStepShortcomings, isLastStepAwaitingDiagnosis } from '../../../../src/learn/goals/progress';
@@ -40,7 +40,7 @@ class Learner {
   static async begin(shape: TopologyShape): Promise<Learner> {
     const me = new Learner();
     const spec = {
-      ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), 'redis:8.0'),
+      ...specForExercise(SETUP_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), 'redis:8.0'),
       ...nextPorts(),
     };
     const engine = await me.fixture.engine();
@@ -78,7 +78,7 @@ class Learner {
       shape: this.topology.shape,
       done,
     });
-    await this.fixture.monitor.relist();
+    await this.fixture.monitor.relistTopologies();
   }
 
   async report(): Promise<string> {
@@ -95,7 +95,7 @@ class Learner {
     const said = async (): Promise<string> => {
       await pollTopology(this.fixture.monitor, this.id);
       return findStepShortcomings(step, this.topology)
-        .map(({ what }) => render(what))
+        .map(({ message: what }) => render(what))
         .join(' ');
     };
     await expect.poll(said, PATIENCE).toContain(advice.replace(/#(\d)/g, (_, i) => this.at(Number(i)).name));

@@ -2,7 +2,7 @@ import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { createHeadlessApplication, createMonitor } from '../../../../src/features';
+import { createEngineMonitor, createHeadlessApplication } from '../../../../src/features';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { queryTopology } from '../../../../src/topologies/find-topologies';
 import { testLog } from '../../../lab/test-log';
@@ -11,7 +11,7 @@ import { atNewPoint } from './interrupt';
 /** A process that applies a request, and is killed at a point that it prints. */
 async function main(): Promise<void> {
   const { id, request, passed, steps } = JSON.parse(process.argv[2] ?? '');
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
@@ -19,7 +19,7 @@ async function main(): Promise<void> {
   await monitor.connect();
   const proposal = await proposeApply(app, await queryTopology(app, id), request, {
     signal: NEVER_ABORTED,
-    step: () => {},
+    reportStep: () => {},
   });
   const step = atNewPoint(
     passed,
@@ -29,7 +29,7 @@ async function main(): Promise<void> {
     },
     new RegExp(steps),
   );
-  await proposal.run({ signal: NEVER_ABORTED, step });
+  await proposal.run({ signal: NEVER_ABORTED, reportStep: step });
   await app.close();
   process.exit(0);
 }

@@ -14,7 +14,8 @@ import { atNewPoint, EVERY_STEP } from './interrupt';
 
 const fixture = new ApplyFixture();
 const request = only({ image: 'redis:8.0', extraConfig: ['hz 20'] });
-const roles = async () => (await fixture.monitor.query(fixture.id, { relist: true })).nodes.map(observedRole);
+const roles = async () =>
+  (await fixture.monitor.queryNodesOrThrow(fixture.id, { relist: true })).nodes.map(observedRole);
 
 /** @returns the failure that the kill has caused, if any */
 async function applyAndKill(
@@ -28,7 +29,7 @@ async function applyAndKill(
     killed ??= killContainer(engine, requireContainer(victim).id, 'SIGKILL');
   });
   try {
-    await (await fixture.propose(request)).run({ ...work(), step });
+    await (await fixture.propose(request)).run({ ...work(), reportStep: step });
     return undefined;
   } catch (error) {
     if (!killed || !(error instanceof Failure)) throw error;
@@ -39,7 +40,7 @@ async function applyAndKill(
 }
 
 async function startAll(): Promise<void> {
-  const topology = await fixture.monitor.query(fixture.id, { relist: true });
+  const topology = await fixture.monitor.queryNodesOrThrow(fixture.id, { relist: true });
   await (await proposeNodeAction(fixture.app, topology, 'start', [])).run(work());
   await expect.poll(roles, { timeout: 30_000 }).not.toContain(undefined);
 }
@@ -54,7 +55,7 @@ async function expectUpgrade(
   onTestFinished(() => deleteBackupsOf(fixture.app, created));
   const expectKept = await fixture.fill(7);
   await act();
-  expect(await fixture.propose(request)).toMatchObject({ changes: false });
+  expect(await fixture.propose(request)).toMatchObject({ hasChanges: false });
   expect(fixture.dataNodes.map(({ container }) => container?.image)).toEqual(['redis:8.0', 'redis:8.0']);
   expect(await fixture.setting('hz')).toEqual(['20', '20']);
   await expectKept();

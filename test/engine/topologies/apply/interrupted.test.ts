@@ -67,9 +67,11 @@ const canceled: Attempt = async (request, passed, steps) => {
     },
     steps,
   );
-  await (await fixture.propose(request)).run({ signal: controller.signal, step }).catch((error: unknown) => {
-    if (!(error instanceof Cancelled)) throw error;
-  });
+  await (await fixture.propose(request))
+    .run({ signal: controller.signal, reportStep: step })
+    .catch((error: unknown) => {
+      if (!(error instanceof Cancelled)) throw error;
+    });
   return point;
 };
 
@@ -86,7 +88,7 @@ const persisting =
       );
     } while (passed.at(-1));
     expect(passed.length).toBeGreaterThanOrEqual(leastRuns);
-    expect(await fixture.propose(request)).toMatchObject({ changes: false });
+    expect(await fixture.propose(request)).toMatchObject({ hasChanges: false });
     const volumes = (await fixture.leftovers(fixture.id)).filter((one) => one.startsWith('volume'));
     expect(volumes, 'one per node, and the spec').toHaveLength(fixture.get(fixture.id).nodes.length + 1);
   };

@@ -28,7 +28,7 @@ test('an edited file changes size and settings, for good and in every window', {
   await fixture.begin('replication', 'redis:7.0', { replicas: 0, extraConfig: ['timeout 300'] });
   const other = new Fixture();
   onTestFinished(() => other.dispose());
-  await other.monitor.relist();
+  await other.monitor.relistTopologies();
   const extraConfig = ['notify-keyspace-events KEA', 'loglevel warning'];
   await fixture.apply(file({ shape: 'replication', replicas: 1, maxmemoryMb: 64, extraConfig }));
   await other.see(fixture.id, 'the new spec', 20_000, ({ spec }) => spec?.maxmemoryMb === 64);
@@ -119,7 +119,7 @@ test('lines that need a restart are added and removed, and reach nodes that are 
   await fixture.begin('replication', 'redis:8.0', { replicas: 1 });
   const expectKept = await fixture.fill(4);
   await fixture.apply(only({ extraConfig: ['databases 32', 'rename-command LOLWUT ""', 'hz 20'] }));
-  await fixture.add(fixture.id, { kind: 'replica', of: fixture.master(fixture.id).id });
+  await fixture.add(fixture.id, { kind: 'replica', masterId: fixture.master(fixture.id).id });
   expect(await fixture.setting('databases')).toEqual(['32', '32', '32']);
   for (const node of fixture.dataNodes)
     await expect(fixture.run(node, 'LOLWUT')).rejects.toThrow(/unknown command/);
@@ -135,7 +135,7 @@ test('lines that a server overrides or ignores cause no restart', {
 }, async () => {
   await fixture.begin('cluster', 'redis:8.0', { masters: 1, replicasPerMaster: 0 });
   const request = only({ extraConfig: ['databases 4', 'lua-replicate-commands yes'] });
-  expect((await fixture.propose(request)).lines.map((line) => render(line))).toEqual([
+  expect((await fixture.propose(request)).stepLines.map((line) => render(line))).toEqual([
     expect.stringContaining('need no change'),
   ]);
   await fixture.apply(request);

@@ -16,7 +16,7 @@ testRows<[string]>([forRelease(['redis:8.6']), forRelease(['valkey/valkey:9.1'])
   async (image) => {
     await fixture.begin('cluster', image, { masters: 1, replicasPerMaster: 0 });
     const kept = await whileWriting(fixture, fixture.id, async () => {
-      const { programs } = await fixture.apply(
+      const { programImpacts: programs } = await fixture.apply(
         only({ masters: 3, replicas: 1, nodeTimeoutMs: 15_000, maxmemoryMb: 200 }),
       );
       expect(programs).not.toEqual([]);
@@ -52,7 +52,7 @@ test('a single server becomes a Sentinel topology, whose size and timeouts then 
     Promise.all(
       fixture
         .get(fixture.id)
-        .nodes.filter(({ intended }) => intended === 'sentinel')
+        .nodes.filter(({ intendedRole: intended }) => intended === 'sentinel')
         .map(async (node) =>
           flatReplyToMap(await fixture.run(node, 'SENTINEL', 'MASTER', 'mymaster'))?.get(name),
         ),

@@ -36,7 +36,7 @@ async function whileSending<T>(
   let isOver = false;
   const sending = (async () => {
     for (let i = 0; !isOver; i++) {
-      await connection.batch(commands(i), 60_000).catch(() => []);
+      await connection.runAllSettled(commands(i), 60_000).catch(() => []);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   })();
@@ -227,7 +227,7 @@ test(
       await fixture.run(master, 'WAIT', '1', '2000');
       expect(await compare(), made).toEqual({ kind: 'same' });
       await fixture.run(replica(), ...spoiled.split(' '));
-      expect(await compare(), spoiled).toEqual({ kind: 'different', example: 'db0 "k"' });
+      expect(await compare(), spoiled).toEqual({ kind: 'different', firstDifference: 'db0 "k"' });
     }
     await fixture.run(master, 'FLUSHALL');
     const churn = (i: number): string[][] => [
@@ -250,7 +250,7 @@ test.each([0, 1])(
     await fixture.begin('replication', 'redis:7.0', { replicas, maxmemoryMb: 8, extraConfig: [policy] });
     const master = fixture.master(fixture.id);
     const value = 'v'.repeat(500);
-    await (await fixture.monitor.connectionTo(master.id)).batch(
+    await (await fixture.monitor.connectionTo(master.id)).runAllSettled(
       Array.from({ length: 20_000 }, (_, i) => ['SET', `k${i}`, value]),
       30_000,
     );
@@ -281,5 +281,5 @@ test('more replicas than there are spare ports are refused by the plan', {
 }, async () => {
   await fixture.begin('sentinel', 'redis:8.0', { clients: 'host', replicas: 1, sentinels: 1, quorum: 1 });
   await expect(fixture.propose(only({ replicas: 5 }))).rejects.toThrow('4 needed, 3 left');
-  expect((await fixture.propose(only({ replicas: 4 }))).lines).toHaveLength(3);
+  expect((await fixture.propose(only({ replicas: 4 }))).stepLines).toHaveLength(3);
 });

@@ -150,7 +150,7 @@ test('a setting that the servers override and a changed port are reported as not
 }, async () => {
   await fixture.begin('cluster', 'redis:8.0', { masters: 1, replicasPerMaster: 0 });
   const overridden = await fixture.apply(RESTART);
-  expect(overridden).toMatchObject({ changed: false, differences: [] });
+  expect(overridden).toMatchObject({ hasChanged: false, differences: [] });
   expect(said(overridden.remarks)).toBe('“databases 20” is not applied: the servers override it, and use 1.');
   const { firstPort } = currentSpecOf(fixture.get(fixture.id));
   const moved = file({
@@ -164,6 +164,6 @@ test('a setting that the servers override and a changed port are reported as not
   expect(applied.differences.map(({ field }) => field)).toContain('maxmemoryMb');
   expect(said(applied.remarks)).toContain(`Set it back to ${firstPort}`);
   expect(await readSpecDifferences(fixture.app, fixture.get(fixture.id), moved)).toEqual([
-    { field: 'firstPort', from: String(firstPort), to: String(firstPort + 1), inPlace: false },
+    { field: 'firstPort', from: String(firstPort), to: String(firstPort + 1), canChangeInPlace: false },
   ]);
 });

@@ -110,13 +110,13 @@ test('a backup or restore that is canceled, killed or refused halfway leaves the
 
   await restoreAndDie(backup.id, topology.id, 'Restoring keys');
   await undoLeftoverChanges(fixture.monitor, topology.id);
-  const kept = (await listBackups(engine)).saved.find(
+  const kept = (await listBackups(engine)).completed.find(
     ({ topology: { id }, id: own }) => id === topology.id && own !== backup.id,
   );
   expect(kept?.name).toContain(`${topology.name} before `);
   await expect.poll(() => heldContainers(engine, backup.id), { timeout: 15_000 }).toEqual([]);
   const unfinished = async () => {
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     return evaluateRulesWithoutDelay(fixture.get(topology.id), Date.now()).filter(
       ({ rule }) => rule === 'unfinished-restore',
     );
@@ -139,7 +139,7 @@ test('a backup or restore that is canceled, killed or refused halfway leaves the
   }
   expect(await contents(fixture, topology)).toEqual(now);
   expect(await unfinished()).toEqual([]);
-  const since = (await listBackups(engine)).saved.filter(({ name }) =>
+  const since = (await listBackups(engine)).completed.filter(({ name }) =>
     name.startsWith(`${topology.name} before `),
   );
   expect(since).toHaveLength(1);

@@ -30,9 +30,11 @@ const run = (line: string): Promise<unknown> => fixture.run(master, ...line.spli
 const backUp = (operation = work()): Promise<Backup> =>
   createBackup({ monitor: fixture.monitor, operation }, topology.id, topology.name);
 const restore = async (backup: Backup, operation: OperationContext = work()): Promise<string> =>
-  render((await restoreTopology(app, backup, topology, operation)).what);
+  render((await restoreTopology(app, backup, topology, operation)).summary);
 const backups = async (): Promise<Backup[]> =>
-  (await listBackups(await fixture.engine())).saved.filter((backup) => backup.topology.id === topology.id);
+  (await listBackups(await fixture.engine())).completed.filter(
+    (backup) => backup.topology.id === topology.id,
+  );
 
 /** Runs a shell command in the master's container, before the operation goes on with a step. */
 const atStep = (start: string, script: string): ReturnType<typeof work> =>
@@ -114,7 +116,12 @@ test('the previous data stays in a backup that the result names, and can be rest
   await run('SET cart saved');
   const backup = await backUp();
   await run('SET cart previous');
-  const { what, safetyBackup } = await restoreTopology(app, backup, topology, work());
+  const { summary: what, safetyBackupName: safetyBackup } = await restoreTopology(
+    app,
+    backup,
+    topology,
+    work(),
+  );
   expect(render(what)).toBe(
     `Restored "${backup.name}": 1 key. The previous data is kept as "${safetyBackup}".`,
   );

@@ -93,7 +93,7 @@ test('an import or a seed needs Valkey 9.2, and says so before it changes anythi
 
   const check = (product: string, version: string) => () =>
     assertCanDecompress(
-      [{ answer: { kind: 'data', server: { product, version } } } as NodeSnapshot],
+      [{ pollResult: { kind: 'data', server: { product, version } } } as NodeSnapshot],
       data.sources,
     );
   expect(check('valkey', '9.2.0')).not.toThrow();

@@ -76,7 +76,7 @@ beforeAll(async () => {
 afterAll(async () => {
   rmSync(root, { recursive: true });
   const engine = await fixture.engine();
-  for (const { id, topology } of (await listBackups(engine)).saved)
+  for (const { id, topology } of (await listBackups(engine)).completed)
     if (topology.id === target.id) await deleteBackup(engine, id);
 });
 
@@ -111,7 +111,7 @@ async function imported(paths: string[], acceptLoss = false): Promise<string> {
   await run('FLUSHALL');
   await run('SET', 'k1', 'mine');
   return importIntoTopology(fixture.app, paths, target, { ...work(), acceptLoss }).then(
-    ({ what }) => render(what),
+    ({ summary: what }) => render(what),
     (error: Failure) => formatFailure(error),
   );
 }
@@ -236,7 +236,7 @@ testRows<[string, () => string]>([
   expect(await state()).toEqual([0, null]);
   await restoreTopology(
     fixture.app,
-    selectBackup((await listBackups(await fixture.engine())).saved, name),
+    selectBackup((await listBackups(await fixture.engine())).completed, name),
     target,
     work(),
   );

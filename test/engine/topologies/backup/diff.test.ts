@@ -56,7 +56,9 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
       'onlyInTopology new',
     ]);
     const shown = (name: string): string[] => {
-      const { inBackup, inTopology } = requireTopologyExists(diff.keys.find(({ key }) => key === name));
+      const { backupValue: inBackup, topologyValue: inTopology } = requireTopologyExists(
+        diff.keys.find(({ key }) => key === name),
+      );
       return [inBackup, inTopology].map((value) => render(describeValuePreview(value)));
     };
     expect(shown('plain:1')).toEqual(['"value 1"', '"another\\x1b[31m"']);
@@ -65,19 +67,25 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
     expect(shown('plain:2')[1]).toMatch(/^"value 2", expires 20/);
     expect(listed(await stage.diff(backup, 1))).toHaveLength(3);
 
-    expect(await stage.restore(backup, { missing: true })).toMatchObject({
-      added: 4,
-      replaced: 0,
-      safetyBackup: undefined,
+    expect(await stage.restore(backup, { onlyMissing: true })).toMatchObject({
+      addedCount: 4,
+      replacedCount: 0,
+      safetyBackupName: undefined,
     });
     expect((await stage.diff(backup)).counts).toMatchObject({ onlyInBackup: 0, different: 5 });
     const replaced = await stage.restore(backup, { pattern: '*' });
-    expect(replaced).toMatchObject({ added: 0, replaced: 5, skipped: 0, changedSince: 0, remarks: [] });
+    expect(replaced).toMatchObject({
+      addedCount: 0,
+      replacedCount: 5,
+      skippedCount: 0,
+      changedAfterWriteCount: 0,
+      remarks: [],
+    });
     expect(listed(await stage.diff(backup))).toEqual(['onlyInTopology new']);
 
     const engine = await stage.fixture.engine();
     const safety = requireTopologyExists(
-      (await listBackups(engine)).saved.find(({ name }) => name === replaced.safetyBackup),
+      (await listBackups(engine)).completed.find(({ name }) => name === replaced.safetyBackupName),
     );
     expect((await stage.diff(safety)).counts).toMatchObject({ different: 5, onlyInBackup: 0 });
     expect(await heldContainers(engine, backup.id)).toEqual([]);
@@ -105,12 +113,12 @@ test('the backup of one shard is compared with its slots only, and does not repl
   );
   expect(await contents(fixture, stage.topology)).toEqual(before);
 
-  await stage.restore(backup, { missing: true });
+  await stage.restore(backup, { onlyMissing: true });
   expect((await contents(fixture, stage.topology)).size).toBe(before.size + 1);
 
   const anew = await restoreAsNewTopology(app, backup, `${stage.topology.name}-b`, work());
   fixture.adopt(anew.id);
-  expect(render(anew.what)).toMatch(/: 1 key\. .* lacks the keys of the other shards\.$/);
+  expect(render(anew.summary)).toMatch(/: 1 key\. .* lacks the keys of the other shards\.$/);
 }, 120_000);
 
 test('keys and fields that expire meanwhile are no difference, and each database is compared by itself', async () => {
@@ -134,6 +142,6 @@ test('keys and fields that expire meanwhile are no difference, and each database
     `redis.call('SELECT', 3) redis.call('DEL', 'gone') redis.call('SELECT', 5) redis.call('SET', 'shared', 5)`,
   );
   expect(listed(await stage.diff(backup))).toEqual(['onlyInBackup db3 gone', 'onlyInTopology db5 shared']);
-  await stage.restore(backup, { missing: true });
+  await stage.restore(backup, { onlyMissing: true });
   expect(await lua(`redis.call('SELECT', 3) return redis.call('GET', 'gone')`)).toBe('3');
 }, 120_000);

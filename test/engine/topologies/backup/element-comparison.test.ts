@@ -52,8 +52,8 @@ const intercepted = (
   name,
   connection: {
     run: connection.run.bind(connection),
-    batchBytes: async (commands, timeoutMs) => {
-      const replies = await connection.batchBytes(commands.map(change), timeoutMs);
+    runAllSettledAsBytes: async (commands, timeoutMs) => {
+      const replies = await connection.runAllSettledAsBytes(commands.map(change), timeoutMs);
       onReply(replies);
       return replies;
     },

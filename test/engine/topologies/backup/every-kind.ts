@@ -17,12 +17,12 @@ export async function send(
   commands: readonly Command[],
 ): Promise<void> {
   const masters = mastersOf(topology);
-  const { owner } = slotOwners(topology);
+  const { ownerIdBySlot: owner } = slotOwners(topology);
   for (const master of masters) {
     const mine = commands.filter(
       (command) => topology.shape !== 'cluster' || owner[keySlotOfBytes(keyOf(command))] === master.id,
     );
-    const replies = await (await fixture.monitor.connectionTo(master.id)).batchBytes(mine, 20_000);
+    const replies = await (await fixture.monitor.connectionTo(master.id)).runAllSettledAsBytes(mine, 20_000);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
   }
 }
@@ -63,7 +63,7 @@ export async function contents(fixture: Fixture, topology: TopologySnapshot): Pr
   const found = new Map<string, string>();
   for (const master of mastersOf(topology)) {
     const connection = await fixture.monitor.connectionTo(master.id);
-    const [keys, functions] = await connection.batchBytes(
+    const [keys, functions] = await connection.runAllSettledAsBytes(
       [
         ['KEYS', '*'],
         ['FUNCTION', 'LIST', 'WITHCODE'],
@@ -73,7 +73,7 @@ export async function contents(fixture: Fixture, topology: TopologySnapshot): Pr
     found.set('functions', JSON.stringify(functions));
     const named = (keys as Buffer[]).filter((one) => !one.toString().startsWith('__'));
     const asked = named.flatMap((key): Command[] => [['PEXPIRETIME', key], read(key)]);
-    const told = await connection.batchBytes(asked, 30_000);
+    const told = await connection.runAllSettledAsBytes(asked, 30_000);
     for (const [i, key] of named.entries()) {
       found.set(key.toString('latin1'), `${String(told[2 * i])} ${canonical(key, told[2 * i + 1])}`);
     }

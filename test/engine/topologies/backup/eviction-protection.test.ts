@@ -33,7 +33,7 @@ const encoded = (...words: string[]): string =>
 /** No server here has BLESS, so scripts take its place. @param canSet otherwise, servers reject BLESS SET */
 function simulateBless(canSet: boolean): void {
   vi.restoreAllMocks();
-  const { run, batchBytes, pipe } = NodeConnection.prototype;
+  const { run, runAllSettledAsBytes: batchBytes, pipeEncodedCommands: pipe } = NodeConnection.prototype;
   const translated = (command: RedisCommand): RedisCommand => {
     const [name, action, key = ''] = command;
     if (name !== 'BLESS' || (action === 'SET' && !canSet)) return command;
@@ -47,14 +47,14 @@ function simulateBless(canSet: boolean): void {
     const reply = await run.call(this, args, ms);
     return String(args) === 'INFO' ? `${reply}blessed_keys:1\r\n` : reply;
   });
-  vi.spyOn(NodeConnection.prototype, 'batchBytes').mockImplementation(function (
+  vi.spyOn(NodeConnection.prototype, 'runAllSettledAsBytes').mockImplementation(function (
     this: NodeConnection,
     commands,
     ms,
   ) {
     return batchBytes.call(this, commands.map(translated), ms);
   });
-  vi.spyOn(NodeConnection.prototype, 'pipe').mockImplementation(async function (
+  vi.spyOn(NodeConnection.prototype, 'pipeEncodedCommands').mockImplementation(async function (
     this: NodeConnection,
     commands,
     ...rest
@@ -79,7 +79,7 @@ test('a restore protects the keys that were protected, or says that it could not
   for (const db of [0, 3]) expect(await inDatabase(db, "'SMEMBERS', '{b}blessed'")).toEqual([`vip${db}`]);
 
   simulateBless(false);
-  const { keys, remarks = [] } = await restoreBackup(
+  const { keyCount: keys, remarks = [] } = await restoreBackup(
     { monitor: fixture.monitor, operation: work() },
     backup,
     t.id,
@@ -132,7 +132,7 @@ test('a repair that returns keys to the owner of their slot protects them again'
       'IMPORTING',
       String(await fixture.run(owner, 'CLUSTER', 'MYID')),
     );
-  await (await fixture.monitor.connectionTo(other.id)).batch([['ASKING'], ['SET', '{b}vip', '1']]);
+  await (await fixture.monitor.connectionTo(other.id)).runAllSettled([['ASKING'], ['SET', '{b}vip', '1']]);
   const plan = agreed(await repairer.plan(t.id, { kind: 'closeSlots', slots: [slot] }));
   simulateBless(true);
   expect(plan.steps.map(({ kind }) => kind)).toContain('returnKeys');

@@ -63,7 +63,7 @@ async function exported(t: TopologySnapshot, folder = newFolder(), operation = w
 async function refusal(path: string, t: TopologySnapshot): Promise<string> {
   const operation = work();
   const said = await importIntoTopology(app, [path], t, operation).then(
-    ({ what }) => render(what),
+    ({ summary: what }) => render(what),
     (error: Failure) => formatFailure(error),
   );
   expect(operation.steps).not.toContain('Deleting the current data');
@@ -77,7 +77,7 @@ test('data travels as files from Redis to a Valkey cluster, and from its shards 
   await fill(single, 1);
   const wanted = await contentsOf(single);
   const said = await importIntoTopology(app, [join(await exported(single), 'dump.rdb')], cluster, work());
-  expect(render(said.what)).toBe(`Imported dump.rdb: ${wanted.size - 1} keys`);
+  expect(render(said.summary)).toBe(`Imported dump.rdb: ${wanted.size - 1} keys`);
   expect(await contentsOf(cluster)).toEqual(wanted);
 
   const shards = await exported(cluster);
@@ -127,14 +127,16 @@ test('a file whose beginning cannot load is refused before it is copied, and a l
     writeFileSync(path, content);
     const operation = work();
     const said = await importIntoTopology(app, [path], single, operation).then(
-      ({ what }) => render(what),
+      ({ summary: what }) => render(what),
       formatFailure,
     );
     expect(said).toContain(cause);
     expect(operation.steps.join()).not.toMatch(/Copying|Unpacking/);
   }
   writeFileSync(path, gzipSync(intact));
-  expect(render((await importIntoTopology(app, [path], single, work())).what)).toContain('Imported dump.rdb');
+  expect(render((await importIntoTopology(app, [path], single, work())).summary)).toContain(
+    'Imported dump.rdb',
+  );
   await fixture.run(masterOf(single), 'FLUSHALL');
 });
 

@@ -98,7 +98,7 @@ async function prepared(
     isRestored: async (): Promise<boolean> =>
       isDeepStrictEqual(await contents(fixture, (await pollTopology(fixture.monitor, t.id)) ?? t), saved),
     safetyBackups: async (): Promise<Backup[]> =>
-      (await listBackups(await fixture.engine())).saved.filter(({ name }) =>
+      (await listBackups(await fixture.engine())).completed.filter(({ name }) =>
         name.startsWith(`${t.name} before`),
       ),
   };
@@ -125,7 +125,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
       image,
     );
     const operation = work();
-    expect(await restore(operation)).toEqual({ keys, expired: 0 });
+    expect(await restore(operation)).toEqual({ keyCount: keys, expiredCount: 0 });
     expect(pathOf(operation)).toBe('snapshots');
     for (const one of t.nodes) {
       expect(await run(one, 'DBSIZE')).toBe(keys);
@@ -153,7 +153,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
       });
     };
     const operation = holdingUp('unpause');
-    expect(await restore(operation)).toEqual({ keys, expired: 0 });
+    expect(await restore(operation)).toEqual({ keyCount: keys, expiredCount: 0 });
     expect([pathOf(operation), await isRestored()]).toEqual(['snapshots', true]);
 
     await send(fixture, t, [['SET', 'previous', 'data']]);
@@ -166,9 +166,9 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
   }, async () => {
     const { restore } = await prepared();
     // No server here knows a codec, so `yes` stands for one.
-    const { batch } = NodeConnection.prototype;
+    const { runAllSettled: batch } = NodeConnection.prototype;
     const values: string[] = [];
-    const spy = vi.spyOn(NodeConnection.prototype, 'batch').mockImplementation(function (
+    const spy = vi.spyOn(NodeConnection.prototype, 'runAllSettled').mockImplementation(function (
       this: NodeConnection,
       commands,
       ms,
@@ -193,7 +193,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     for (const master of mastersOf(t))
       await run(master, 'CONFIG SET key-load-delay 10000 loading-process-events-interval-bytes 500000');
     const operation = work();
-    expect(await restore(operation)).toEqual({ keys, expired: 0 });
+    expect(await restore(operation)).toEqual({ keyCount: keys, expiredCount: 0 });
     expect(pathOf(operation)).toBe('snapshots');
     expect(await isRestored()).toBe(true);
     expect(mastersOf(fixture.get(t.id)).map(({ id }) => id)).toEqual(mastersOf(t).map(({ id }) => id));
@@ -211,7 +211,12 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     await fixture.run(fixture.master(from.id), 'EVAL', script, '0');
     const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, from.id, from.name);
     const operation = work();
-    const { keys, expired } = await restoreBackup({ monitor: fixture.monitor, operation }, backup, to.id, 0);
+    const { keyCount: keys, expiredCount: expired } = await restoreBackup(
+      { monitor: fixture.monitor, operation },
+      backup,
+      to.id,
+      0,
+    );
     expect([pathOf(operation), keys + expired]).toEqual(['snapshots', 6001]);
   });
 });
@@ -238,8 +243,8 @@ describe('keys are copied instead', { tags: ['release'], timeout: 240_000 }, () 
     const { id } = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
     const operation = work();
     expect(await restoreBackup({ monitor: fixture.monitor, operation }, backup, id)).toEqual({
-      keys,
-      expired: 0,
+      keyCount: keys,
+      expiredCount: 0,
     });
     expect(pathOf(operation)).toBe('keys');
   });
@@ -258,20 +263,20 @@ describe('large values', { timeout: 240_000 }, () => {
     const digest = cli(master, 'DEBUG DIGEST');
     const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, t.id, t.name);
     await run(master, 'FLUSHALL');
-    const spy = vi.spyOn(NodeConnection.prototype, 'batchBytes');
+    const spy = vi.spyOn(NodeConnection.prototype, 'runAllSettledAsBytes');
     onTestFinished(() => spy.mockRestore());
 
     const operation = work();
     const restored = await restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id, Infinity);
-    expect([restored, pathOf(operation)]).toEqual([{ keys: 3, expired: 0 }, 'keys']);
+    expect([restored, pathOf(operation)]).toEqual([{ keyCount: 3, expiredCount: 0 }, 'keys']);
     expect([cli(master, 'DEBUG DIGEST'), await run(master, 'PEXPIRETIME first')]).toEqual([digest, 4e12]);
     const replies = spy.mock.settledResults.flatMap(({ value }) => [value].flat(2)).filter(Buffer.isBuffer);
     expect(replies.reduce((most, { length }) => Math.max(most, length), 0)).toBe(MB);
 
     // What was read to prove that reading works must not get into the snapshot.
     expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id, 0)).toEqual({
-      keys: 3,
-      expired: 0,
+      keyCount: 3,
+      expiredCount: 0,
     });
     expect(cli(master, 'DEBUG DIGEST')).toBe(digest);
   });
@@ -285,7 +290,7 @@ describe('the check', { timeout: 240_000 }, () => {
     const compares = ({ steps }: ReturnType<typeof work>) =>
       steps.some((step) => step.startsWith('The checksums do not prove'));
     const undisturbed = work();
-    expect(await restore(undisturbed)).toEqual({ keys, expired: 0 });
+    expect(await restore(undisturbed)).toEqual({ keyCount: keys, expiredCount: 0 });
     expect([pathOf(undisturbed), compares(undisturbed), await isRestored()]).toEqual([
       'snapshots',
       false,
@@ -312,8 +317,8 @@ describe('the check', { timeout: 240_000 }, () => {
     const { id } = await create('replication', 'redis:8.0', { extraConfig: ['rdbchecksum no'] });
     const unverified = work();
     expect(await restoreBackup({ monitor: fixture.monitor, operation: unverified }, backup, id)).toEqual({
-      keys,
-      expired: 0,
+      keyCount: keys,
+      expiredCount: 0,
     });
     expect(compares(unverified)).toBe(true);
   });

@@ -25,7 +25,7 @@ import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-h
 import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { bringUpTopology } from '../../../../src/topologies/up/bring-up';
-import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
+import { undoAllLeftoverChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { cli } from '../../../fixtures/command-line';
@@ -114,7 +114,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       const clients = dataNodes(t).map(clientOf);
       const [web, worker, transaction] = [clientOf(master), clientOf(master), clientOf(master)];
       await web.run(['AUTH', 'shop:web', 'web']);
-      await transaction.batch([['MULTI'], ['INCR', '{b}count']]);
+      await transaction.runAllSettled([['MULTI'], ['INCR', '{b}count']]);
       await worker.run(['PING']);
       let job: Promise<unknown> | undefined;
       const lines = ['GET {b}count', 'INCR {b}count', 'DBSIZE', 'SCAN 0', 'EVAL return 0', 'FLUSHALL'];
@@ -128,7 +128,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
         job ??= worker.run(['BLPOP', '{b}jobs', '0'], 60_000).catch(errorMessage);
         if (!isBegun) return;
         for (const client of [web, ...clients])
-          for (const reply of await client.batch(commands))
+          for (const reply of await client.runAllSettled(commands))
             replies.add(errorMessage(reply).split(' ')[0] ?? '');
         executed ??= transaction.run(['EXEC']).catch(errorMessage);
         await executed;
@@ -140,7 +140,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
         t.id,
         path === 'keys' ? 1e9 : 0,
       );
-      expect([restored, pathOf(operation)]).toEqual([{ keys: 1002, expired: 0 }, path]);
+      expect([restored, pathOf(operation)]).toEqual([{ keyCount: 1002, expiredCount: 0 }, path]);
       expect([...replies]).toEqual(['NOPERM']);
       expect(String(await executed)).toContain('NOPERM');
       expect(await job).toContain('connection lost');
@@ -164,7 +164,8 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     let isWriting = true;
     const writer = (async () => {
       while (isWriting)
-        if (typeof (await client.batch([['INCR', '{b}count']], 30_000))[0] === 'number') acknowledged++;
+        if (typeof (await client.runAllSettled([['INCR', '{b}count']], 30_000))[0] === 'number')
+          acknowledged++;
     })();
     const operation = work((step, cancel) => step.startsWith('Checking keys') && cancel());
     await expect(restoreBackup({ monitor: fixture.monitor, operation }, backup, t.id)).rejects.toThrow(
@@ -228,9 +229,9 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
   test('after a killed restore, the editor lifts the lockout by itself', async () => {
     const { t, backup, master } = await prepared('replication', 'redis:8.0');
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     const notes: string[] = [];
-    await undoAllLeftChanges({ ...fixture.app, notify: (note) => void notes.push(render(note)) });
+    await undoAllLeftoverChanges({ ...fixture.app, notify: (note) => void notes.push(render(note)) });
     expect(notes.join()).toContain('can read and write again');
     expect(await run(master, 'INCR {b}count')).toBe(1);
   });
@@ -284,7 +285,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       const counts = [...replies.filter((reply) => typeof reply === 'number'), await client.incr('{b}count')];
       expect(counts).toEqual(counts.map((_, i) => 1001 + i));
       for (const one of dataNodes(fixture.get(id))) {
-        expect(one.answer.kind).toBe('data');
+        expect(one.pollResult.kind).toBe('data');
         const file = String(
           await readContainerFile(await fixture.engine(), requireContainer(one).id, DATA_CONF_PATH),
         );

@@ -61,7 +61,10 @@ test('a cluster from docker run can redirect clients to this machine and back, a
     'cannot be recreated',
   );
   await cli('-c', 'SET', 'key:7', 'changed');
-  expect(await restoreBackup({ monitor, operation: work() }, backup, id)).toEqual({ keys: 30, expired: 0 });
+  expect(await restoreBackup({ monitor, operation: work() }, backup, id)).toEqual({
+    keyCount: 30,
+    expiredCount: 0,
+  });
   expect(await cli('-c', 'GET', 'key:7')).toBe('7');
   await deleteBackup(await monitor.connect(), backup.id);
 });

@@ -29,7 +29,7 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
     const master = fixture.master(t.id);
     const connection = await fixture.monitor.connectionTo(master.id);
     for (let i = 0; i < 30_000; i += 20)
-      await connection.batch(
+      await connection.runAllSettled(
         Array.from({ length: 20 }, (_, n) => ['SET', `k${i + n}`, 'x'.repeat(1000), 'EX', '9000']),
       );
     const backup = await backUp(t);
@@ -37,9 +37,9 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
 
     const restored = await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id);
 
-    expect(restored.expired).toBe(0);
-    expect(restored.keys).toBeGreaterThan(0.9 * totalBackupKeys(backup));
-    if (restored.keys < totalBackupKeys(backup))
+    expect(restored.expiredCount).toBe(0);
+    expect(restored.keyCount).toBeGreaterThan(0.9 * totalBackupKeys(backup));
+    if (restored.keyCount < totalBackupKeys(backup))
       expect(JSON.stringify(restored.remarks)).toContain('evicted');
     expect(await savedVolumes(await fixture.engine(), t.name)).toHaveLength(2);
 

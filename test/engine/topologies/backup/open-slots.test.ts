@@ -46,12 +46,12 @@ onServers('redis:8.6', (image) => {
 
     await backUpTopology(fixture.app, t, t.name, work());
     const engine = await fixture.engine();
-    const backup = (await listBackups(engine)).saved.find(({ name }) => name === t.name);
+    const backup = (await listBackups(engine)).completed.find(({ name }) => name === t.name);
     if (!backup) throw new Error('no backup');
     onTestFinished(() => deleteBackup(engine, backup.id));
 
     const copy = await create();
-    const said = render((await restoreTopology(fixture.app, backup, copy, work())).what);
+    const said = render((await restoreTopology(fixture.app, backup, copy, work())).summary);
     expect(said).toContain(`${second.name} had other values for keys of another master (keys: 1)`);
     expect(await fixture.run(master(copy, 0), 'MGET', '{b}stayed', '{b}moved', '{b}both')).toEqual([
       'v',

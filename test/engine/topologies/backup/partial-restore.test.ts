@@ -55,7 +55,12 @@ test.each([
 
     const result = await stage.restore(backup, { pattern: '*:*' }, atSteps([BEFORE_WRITING, write]));
 
-    expect(result).toMatchObject({ added: 1, replaced: 2, skipped: 3, changedSince: 0 });
+    expect(result).toMatchObject({
+      addedCount: 1,
+      replacedCount: 2,
+      skippedCount: 3,
+      changedAfterWriteCount: 0,
+    });
     expect(pairs.map((key) => cli(master, 'GETRANGE', key, '0', '4')).join()).toBe(
       'saved,mine!,saved,mine!,saved,mine!',
     );
@@ -63,9 +68,11 @@ test.each([
       ...['large:busy', 'missing:busy', 'other', 'small:busy'].map((key) => `different ${key}`),
       'onlyInTopology added:later',
     ]);
-    const entry = stage.app.activity.latest(stage.topology.id, 20).findLast(({ topic }) => topic === 'data');
+    const entry = stage.app.activity
+      .latestEntries(stage.topology.id, 20)
+      .findLast(({ topic }) => topic === 'data');
     expect(entry && render(entry.what)).toBe(
-      `Restored keys of "${backup.name}": 1 added, 2 replaced. Keys that changed meanwhile were left as they are: 3. The previous data is kept as "${result.safetyBackup}".`,
+      `Restored keys of "${backup.name}": 1 added, 2 replaced. Keys that changed meanwhile were left as they are: 3. The previous data is kept as "${result.safetyBackupName}".`,
     );
   },
   120_000,
@@ -96,8 +103,10 @@ test('a client that increments all the time gets no error, and loses no incremen
   isDone = true;
   await writing;
 
-  expect(result.skipped).toBeGreaterThan(0);
-  expect(result.added + result.replaced + result.skipped + result.changedSince).toBe(count);
+  expect(result.skippedCount).toBeGreaterThan(0);
+  expect(result.addedCount + result.replacedCount + result.skippedCount + result.changedAfterWriteCount).toBe(
+    count,
+  );
   expect(await client.run(['MGET', ...ledger.keys()], 20_000)).toEqual([...ledger.values()]);
 }, 120_000);
 
@@ -109,10 +118,10 @@ test('a ticked key is restored only if it still is as the list showed it', async
   const ticked = (await stage.diff(backup)).keys.filter(({ key }) => key !== 'e');
   await stage.send(['MSET', 'b', 'mine', 'd', 'mine']);
 
-  expect(await stage.restore(backup, { listed: ticked })).toMatchObject({
-    added: 1,
-    replaced: 1,
-    skipped: 2,
+  expect(await stage.restore(backup, { listedKeys: ticked })).toMatchObject({
+    addedCount: 1,
+    replacedCount: 1,
+    skippedCount: 2,
   });
   expect(await stage.fixture.run(firstNode(stage), 'MGET', ...'abcde')).toEqual([
     'saved',
@@ -132,7 +141,7 @@ test('keys that would evict others are refused, and a canceled restore says what
     ['SET', 'mine', '1'],
     ['CONFIG', 'SET', 'maxmemory', '8mb', 'maxmemory-policy', 'allkeys-random'],
   );
-  await expect(stage.restore(backup, { missing: true })).rejects.toThrow(LossNotAcceptedFailure);
+  await expect(stage.restore(backup, { onlyMissing: true })).rejects.toThrow(LossNotAcceptedFailure);
   expect(cli(firstNode(stage), 'KEYS', '*')).toBe('mine');
 
   await stage.send(['CONFIG', 'SET', 'maxmemory', '0']);
@@ -141,10 +150,10 @@ test('keys that would evict others are refused, and a canceled restore says what
     ...atSteps([AFTER_FIRST_PAGE, (cancel) => cancel()]),
     onRemark: (what: Text) => remarks.push(render(what)),
   };
-  await expect(stage.restore(backup, { missing: true }, operation)).rejects.toThrow(Cancelled);
+  await expect(stage.restore(backup, { onlyMissing: true }, operation)).rejects.toThrow(Cancelled);
   const written = Number(cli(firstNode(stage), 'DBSIZE')) - 1;
   expect(remarks.join().replaceAll(',', '')).toContain(`stay: at least ${written}.`);
-  expect((await stage.restore(backup, { missing: true })).added).toBe(10_000 - written);
+  expect((await stage.restore(backup, { onlyMissing: true })).addedCount).toBe(10_000 - written);
 }, 120_000);
 
 test('in a cluster, keys follow slots that move, and those that a failover has lost are written again', async () => {
@@ -169,7 +178,12 @@ test('in a cluster, keys follow slots that move, and those that a failover has l
   const operation = atSteps([BEFORE_WRITING, moveSlots], [/^Checking keys/, failOver]);
   const result = await stage.restore(backup, { pattern: 'k:*' }, operation);
 
-  expect(result).toMatchObject({ added: 4500, replaced: 4500, skipped: 0, changedSince: 0 });
+  expect(result).toMatchObject({
+    addedCount: 4500,
+    replacedCount: 4500,
+    skippedCount: 0,
+    changedAfterWriteCount: 0,
+  });
   await pollTopology(fixture.monitor, topology.id);
   expect(observedRole(node(stage.topology, ({ id }) => id === replica.id))).toBe('master');
   expect(await stage.diff(backup)).toMatchObject({ counts: { same: 9000 }, keys: [] });
@@ -187,9 +201,9 @@ test('when the master dies, the restore goes on with the one that the sentinels 
   await stage.send(['FLUSHALL']);
   const kill = (): string => docker('kill', requireContainer(firstNode(stage)).id);
 
-  const result = await stage.restore(backup, { missing: true }, atSteps([AFTER_FIRST_PAGE, kill]));
+  const result = await stage.restore(backup, { onlyMissing: true }, atSteps([AFTER_FIRST_PAGE, kill]));
 
-  expect(result).toMatchObject({ added: 5000, skipped: 0, changedSince: 0 });
+  expect(result).toMatchObject({ addedCount: 5000, skippedCount: 0, changedAfterWriteCount: 0 });
   expect(
     cli(
       node(stage.topology, ({ index }) => index === 1),

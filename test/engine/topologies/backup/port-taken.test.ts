@@ -33,8 +33,8 @@ test('another server on the port of the temporary one is not mistaken for the ba
   await fixture.run(stranger, 'CONFIG', 'RESETSTAT');
 
   expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id)).toEqual({
-    keys: 100,
-    expired: 0,
+    keyCount: 100,
+    expiredCount: 0,
   });
   expect(ports.length).toBeLessThan(attempts);
   expect(await fixture.run(stranger, 'INFO', 'commandstats')).not.toContain('cmdstat_auth');

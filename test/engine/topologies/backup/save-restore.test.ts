@@ -57,7 +57,7 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
       backup,
       topology.id,
     );
-    expect(restored).toEqual({ keys: totalBackupKeys(backup), expired: 0 });
+    expect(restored).toEqual({ keyCount: totalBackupKeys(backup), expiredCount: 0 });
     expect(await contents(fixture, topology)).toEqual(before);
 
     const name = `${topology.name}-b`;
@@ -67,13 +67,13 @@ testRows<[TopologyShape, string, Partial<Spec>]>([
       name,
     );
     fixture.adopt(anew.id);
-    expect(anew.restored.keys).toBe(totalBackupKeys(backup));
+    expect(anew.restored.keyCount).toBe(totalBackupKeys(backup));
     await fixture.monitor.refresh();
     expect(await contents(fixture, fixture.get(anew.id))).toEqual(before);
 
     // Removing a topology keeps what was saved of it.
     await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
-    const { saved: kept } = await listBackups(await fixture.engine());
+    const { completed: kept } = await listBackups(await fixture.engine());
     expect(kept.find(({ id }) => id === backup.id)).toEqual(backup);
     await deleteBackup(await fixture.engine(), backup.id);
     expect(await savedVolumes(await fixture.engine(), topology.name)).toEqual([]);

@@ -27,7 +27,7 @@ testRows<[TopologyShape, string, 'password' | 'users']>([
     const login = await fixture.monitor.credentials.loginOf(topology.id, 'app');
     if (!login) throw new Error('nobody can log in');
     expect(buildConnectionInfo(topology, 'host', true).natMap).toHaveLength(
-      shape === 'replication' ? 0 : topology.nodes.filter((n) => n.intended !== 'sentinel').length,
+      shape === 'replication' ? 0 : topology.nodes.filter((n) => n.intendedRole !== 'sentinel').length,
     );
     const copied = await runCopiedCode(clients, topology.id, { [PASSWORD_VARIABLE]: login.password });
     for (const code of copied) expect(code).not.toContain(login.password);

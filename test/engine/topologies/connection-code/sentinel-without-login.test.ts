@@ -136,7 +136,9 @@ test.for(Object.entries(WRITERS))(
     const second = await masterWithWrites(first.id);
     await killContainer(await fixture.engine(), requireContainer(second).id, 'SIGKILL');
     await masterWithWrites(second.id);
-    for (const sentinel of fixture.get(id).nodes.filter(({ intended }) => intended === 'sentinel'))
+    for (const sentinel of fixture
+      .get(id)
+      .nodes.filter(({ intendedRole: intended }) => intended === 'sentinel'))
       expect(
         parseAclLog(await fixture.run(sentinel, 'ACL', 'LOG'))?.filter(({ reason }) => reason !== 'auth'),
       ).toEqual([]);

@@ -6,7 +6,7 @@ import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { buildNodeLabels } from '../../../../src/core/stored/labels';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -62,7 +62,7 @@ describe('cancelled at any step, nothing is left', () => {
       const spec = await fixture.spec('cluster', 'redis:8.0');
       const controller = new AbortController();
       const timer = setTimeout(() => controller.abort(), share * wholeMs);
-      const operation = { signal: controller.signal, step() {} };
+      const operation = { signal: controller.signal, reportStep() {} };
       await fixture.create(spec, { operation }).then(
         // This creation was faster than the first one, and has ended before its moment.
         () => clearTimeout(timer),
@@ -194,26 +194,26 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       t.id,
       'answers again',
       3000,
-      (s) => node(s, (n) => n.id === one.id).answer.kind === 'data',
+      (s) => node(s, (n) => n.id === one.id).pollResult.kind === 'data',
     );
 
     await engine.docker.getContainer(requireContainer(one).id).kill({ signal: 'SIGSTOP' });
     const silent = await fixture.see(t.id, 'not responding', 3000, (s) => {
-      const { answer } = node(s, (n) => n.id === one.id);
-      return answer.kind === 'unreachable' ? answer : undefined;
+      const { pollResult } = node(s, (n) => n.id === one.id);
+      return pollResult.kind === 'unreachable' ? pollResult : undefined;
     });
     expect(silent.cause).toMatch(/no reply within|no connection/);
-    const before = node(fixture.get(t.id), (n) => n.id === master.id).answer;
+    const before = node(fixture.get(t.id), (n) => n.id === master.id).pollResult;
     await fixture.see(t.id, 'the others answer on', 3000, (s) => {
-      const { answer } = node(s, (n) => n.id === master.id);
-      return answer.kind === 'data' && before.kind === 'data' && answer.at > before.at;
+      const { pollResult } = node(s, (n) => n.id === master.id);
+      return pollResult.kind === 'data' && before.kind === 'data' && pollResult.at > before.at;
     });
     await engine.docker.getContainer(requireContainer(one).id).kill({ signal: 'SIGCONT' });
     await fixture.see(
       t.id,
       'answers again',
       5000,
-      (s) => node(s, (n) => n.id === one.id).answer.kind === 'data',
+      (s) => node(s, (n) => n.id === one.id).pollResult.kind === 'data',
     );
 
     await killNodes({ monitor: fixture.monitor, operation: work() }, [two.id]);
@@ -259,7 +259,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     const other = new Fixture();
     await other.engine();
     await other.monitor.refresh();
-    expect(other.get(t.id).nodes.map((n) => n.answer.kind)).toEqual(['data', 'data', 'data']);
+    expect(other.get(t.id).nodes.map((n) => n.pollResult.kind)).toEqual(['data', 'data', 'data']);
     const [master] = t.nodes;
     if (!master) throw new Error('a master');
     await other.run(master, 'CONFIG', 'SET', 'requirepass', 'changed');
@@ -284,8 +284,8 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       )
       .catch((error: unknown) => expect(errorMessage(error)).toBeTruthy());
     const seen = await other.see(t.id, 'refused for its password', 4000, (s) => {
-      const { answer } = node(s, (n) => n.index === 1);
-      return answer.kind === 'unreachable' && answer.reason === 'auth' ? answer : undefined;
+      const { pollResult } = node(s, (n) => n.index === 1);
+      return pollResult.kind === 'unreachable' && pollResult.reason === 'auth' ? pollResult : undefined;
     });
     expect(seen.cause).toContain('WRONGPASS');
     other.monitor.dispose();
@@ -300,14 +300,14 @@ test('a topology that lacks its first container is shown as such, and can be rem
   if (!first) throw new Error('a node');
   await engine.docker.getContainer(requireContainer(first).id).remove({ force: true });
   const late = new Fixture();
-  const later = createMonitor({
+  const later = createEngineMonitor({
     endpoint: async () => (await fixture.engine()).endpoint,
     log: fixture.monitor.log,
     now: () => Date.now() + 10 * 60_000,
   });
   await later.refresh();
   const seen = later.store.get(t.id);
-  expect(seen?.missing?.nodes.map(({ name }) => name)).toEqual([first.name]);
+  expect(seen?.missingParts?.nodes.map(({ name }) => name)).toEqual([first.name]);
   await removeTopology({ monitor: later, operation: work() }, t.id);
   expect(await fixture.leftovers(t.id)).toEqual([]);
   later.dispose();

@@ -12,7 +12,7 @@ import { run, tryRun } from '../../../lab/run';
 import { testLog } from '../../../lab/test-log';
 
 let settings = { memoryMb: 96, pidsLimit: 50, publishOn: '127.0.0.1' };
-const fixture = new Fixture(testLog, { containers: () => settings });
+const fixture = new Fixture(testLog, { containerSettings: () => settings });
 afterAll(() => fixture.dispose());
 
 /** What the kernel says of a container's first process. */
@@ -26,10 +26,10 @@ async function processOf(containerId: string) {
 async function assertSaves(id: string): Promise<void> {
   for (const n of fixture.get(id).nodes) {
     const orders =
-      n.intended === 'sentinel'
+      n.intendedRole === 'sentinel'
         ? [['SENTINEL', 'FLUSHCONFIG']]
         : [['SET', 'k', 'v'], ['SAVE'], ['BGREWRITEAOF'], ['CONFIG', 'REWRITE']].slice(
-            n.intended === 'master' ? 0 : 1,
+            n.intendedRole === 'master' ? 0 : 1,
           );
     for (const order of orders) expect(String(await fixture.run(n, ...order)), n.name).toMatch(/^OK|started/);
   }
@@ -38,7 +38,7 @@ async function assertSaves(id: string): Promise<void> {
   await startNodes({ monitor: fixture.monitor, operation: work() }, ids);
   await fixture.monitor.refresh();
   await fixture.see(id, 'all is well', 20_000, (t) => topologyHealth(t).level === 'ok');
-  const master = node(fixture.get(id), (n) => n.intended === 'master');
+  const master = node(fixture.get(id), (n) => n.intendedRole === 'master');
   expect(await fixture.run(master, 'GET', 'k')).toBe('v');
   const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
@@ -121,14 +121,14 @@ test('with ports published on 0.0.0.0 and limits turned off, the nodes are still
 }, async () => {
   settings = { memoryMb: 0, pidsLimit: 0, publishOn: '0.0.0.0' };
   const { id, nodes } = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
-  for (const { container, port, answer } of nodes) {
+  for (const { container, port, pollResult } of nodes) {
     const { HostConfig } = await inspectContainer(await fixture.engine(), container?.id ?? '');
     expect(HostConfig.PortBindings).toEqual({
       [`${port}/tcp`]: [{ HostIp: '0.0.0.0', HostPort: String(port) }],
     });
     expect(HostConfig.Memory).toBe(0);
     expect(HostConfig.PidsLimit ?? 0).toBe(0);
-    expect(answer.kind).toBe('data');
+    expect(pollResult.kind).toBe('data');
   }
   await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
 });

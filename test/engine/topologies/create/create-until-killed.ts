@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { testLog } from '../../../lab/test-log';
 
@@ -12,12 +12,16 @@ import { testLog } from '../../../lab/test-log';
  */
 async function main(): Promise<void> {
   const spec = JSON.parse(process.argv[2] ?? '') as Spec;
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
-  await createTopology({ monitor, operation: { signal: new AbortController().signal, step } }, spec, {});
+  await createTopology(
+    { monitor, operation: { signal: new AbortController().signal, reportStep: step } },
+    spec,
+    {},
+  );
   monitor.dispose();
 }
 

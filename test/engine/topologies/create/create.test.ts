@@ -58,7 +58,7 @@ onEveryServer('redis:8.0', (image) => {
       [[10923, 16383]],
     ]);
     expect(shards.map((s) => s.replicas.length)).toEqual([1, 1, 1]);
-    const master = node(t, (n) => n.intended === 'master');
+    const master = node(t, (n) => n.intendedRole === 'master');
     const { stdout, exitCode } = await execInContainer(await fixture.engine(), requireContainer(master).id, [
       'redis-cli',
       '--cluster',
@@ -107,7 +107,7 @@ test('a cluster of 9 masters forms without a failover, and keeps the user’s cl
   const spec = { masters: 9, extraConfig: ['cluster-replica-no-failover yes'] };
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', spec));
   expect(topologyHealth(t).level).toBe('ok');
-  expect(t.nodes.map(observedRole)).toEqual(t.nodes.map((n) => n.intended));
+  expect(t.nodes.map(observedRole)).toEqual(t.nodes.map((n) => n.intendedRole));
   for (const n of t.nodes) {
     expect(await fixture.run(n, 'CONFIG', 'GET', 'cluster-replica-no-failover')).toContain('yes');
     // Nobody took over from anybody: each master's epoch is the one it started with.
@@ -131,7 +131,7 @@ test('options reach the servers: persistence, memory limit, extra lines', async 
     extraConfig: ['maxmemory-policy allkeys-lru'],
   });
   const t = await fixture.create(spec);
-  const master = node(t, (n) => n.intended === 'master');
+  const master = node(t, (n) => n.intendedRole === 'master');
   expect(await fixture.run(master, 'CONFIG', 'GET', 'maxmemory')).toEqual([
     'maxmemory',
     String(64 * 1024 * 1024),

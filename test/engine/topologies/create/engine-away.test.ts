@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readLeasePins } from '../../../../src/core/docker/records/run-pins';
+import { readRunMarkerContainers } from '../../../../src/core/docker/records/run-pins';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { Failure } from '../../../../src/core/model/failure';
 import { createHeadlessApplication } from '../../../../src/features';
@@ -32,9 +32,9 @@ test('the engine goes away in the middle of a creation and comes back: the cause
   const error = await createTopology({ monitor, operation: w }, spec, {}).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
   expect(await fixture.leftovers(spec.name)).toEqual([]);
-  for (let i = 0; i < 100 && monitor.store.engine.kind !== 'ready'; i++)
+  for (let i = 0; i < 100 && monitor.store.engineStatus.kind !== 'ready'; i++)
     await new Promise((r) => setTimeout(r, 100));
-  expect(monitor.store.engine.kind).toBe('ready');
+  expect(monitor.store.engineStatus.kind).toBe('ready');
   monitor.dispose();
 });
 
@@ -50,7 +50,7 @@ test('the engine goes away while a backup and its topology are deleted: deleting
     return getVolume(name);
   };
   await expect(deleteBackup(engine, id)).rejects.toBeInstanceOf(Failure);
-  const { saved, unfinished } = await listBackups(await fixture.engine());
+  const { completed: saved, unfinished } = await listBackups(await fixture.engine());
   const isIt = (backup: { readonly id: string }) => backup.id === id;
   expect([saved.some(isIt), unfinished.some(isIt)]).toEqual([false, true]);
   await deleteBackup(await fixture.engine(), id);
@@ -73,11 +73,11 @@ test('an engine that is down is shown as unavailable, and is reconnected automat
   const monitor = relay.monitor();
   monitor.setViewing('test', 'all');
   await expect(monitor.connect()).rejects.toBeInstanceOf(Failure);
-  expect(monitor.store.engine.kind).toBe('unavailable');
+  expect(monitor.store.engineStatus.kind).toBe('unavailable');
   relay.reopen();
-  for (let i = 0; i < 80 && monitor.store.engine.kind !== 'ready'; i++)
+  for (let i = 0; i < 80 && monitor.store.engineStatus.kind !== 'ready'; i++)
     await new Promise((r) => setTimeout(r, 100));
-  expect(monitor.store.engine.kind).toBe('ready');
+  expect(monitor.store.engineStatus.kind).toBe('ready');
   monitor.dispose();
 });
 
@@ -88,11 +88,11 @@ test('a temporary topology outlives an interruption of its owner’s connection,
   if (!own || !others) throw new Error('no applications');
   const temporary = await createTemporaryTopology(
     own,
-    { spec: await fixture.spec('replication', 'redis:8.0'), ports: {} },
+    { spec: await fixture.spec('replication', 'redis:8.0'), portRequirements: {} },
     work(),
   );
   const looksAbandoned = async () =>
-    (await readLeasePins(await fixture.engine())).get(temporary.id)?.state === 'disconnected';
+    (await readRunMarkerContainers(await fixture.engine())).get(temporary.id)?.state === 'disconnected';
   relay.shut();
   await expect.poll(looksAbandoned, { timeout: 30_000 }).toBe(true);
   relay.reopen();
@@ -101,7 +101,7 @@ test('a temporary topology outlives an interruption of its owner’s connection,
   const before = await fixture.leftovers(temporary.id);
   const next = await createTemporaryTopology(
     others,
-    { spec: await fixture.spec('replication', 'redis:8.0'), ports: {} },
+    { spec: await fixture.spec('replication', 'redis:8.0'), portRequirements: {} },
     work(),
   );
   await next.remove(work());

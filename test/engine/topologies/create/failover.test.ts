@@ -11,7 +11,7 @@ import { onServers } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-const runId = (n: NodeSnapshot) => (n.answer.kind === 'data' ? n.answer.server.runId : undefined);
+const runId = (n: NodeSnapshot) => (n.pollResult.kind === 'data' ? n.pollResult.server.runId : undefined);
 
 onServers('valkey/valkey:8.1', (image) => {
   test('sentinel: a killed master is replaced, comes back as replica, and every state is seen by itself', async () => {
@@ -31,13 +31,15 @@ onServers('valkey/valkey:8.1', (image) => {
     await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     // A sentinel demotes a returned master only after eight seconds and its next INFO (sentinel.c, +convert-to-slave).
     await fixture.see(t.id, 'the old master follows the new one', 40_000, (s) => {
-      const answer = node(s, (n) => n.id === old.id).answer;
+      const answer = node(s, (n) => n.id === old.id).pollResult;
       return (
-        answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up'
+        answer.kind === 'data' &&
+        answer.replication.role === 'replica' &&
+        answer.replication.linkStatus === 'up'
       );
     });
     await fixture.see(t.id, 'healthy again', 20_000, (s) => topologyHealth(s).level === 'ok');
-    for (const n of fixture.get(t.id).nodes.filter((x) => x.intended !== 'sentinel')) {
+    for (const n of fixture.get(t.id).nodes.filter((x) => x.intendedRole !== 'sentinel')) {
       expect(await fixture.run(n, 'GET', 'written-meanwhile'), n.name).toBe('yes');
     }
     const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id);

@@ -12,7 +12,7 @@ async function main(name: string): Promise<void> {
   const interrupted = findCreatedTopology(app.monitor, name);
   if (interrupted?.state !== 'partial') throw new Error(`${name} is ${interrupted?.state}, not partial`);
   await finishInterruptedTopology(app, interrupted, work());
-  const { nodes } = await app.monitor.query(interrupted.id);
+  const { nodes } = await app.monitor.queryNodesOrThrow(interrupted.id);
   process.stdout.write(JSON.stringify(nodes.map(({ container }) => container?.publishedPort)));
   await app.close();
 }

@@ -32,7 +32,7 @@ function member(engine: Engine, n: NodeSnapshot): NodeHandle {
   return {
     name: n.name,
     containerId: id,
-    role: n.intended,
+    role: n.intendedRole,
     shard: n.shard,
     address: ip,
     port: n.port,

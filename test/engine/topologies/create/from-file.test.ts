@@ -38,8 +38,8 @@ const context: CommandContext = {
   log: testLog,
   locks: new TopologyLocks(() => 'this test'),
   activity: new ActivityLogs(fixture.monitor),
-  forEngineHosting: () => context,
-  sessions: new EngineSessions(
+  contextForEngineOf: () => context,
+  engineSessions: new EngineSessions(
     (name) =>
       new EngineSession(
         {
@@ -55,7 +55,7 @@ const context: CommandContext = {
     get: (key: string) => remembered.get(key),
     update: async (key: string, value: unknown) => void remembered.set(key, value),
   },
-  features: FEATURES,
+  featureHooks: FEATURES,
 } as unknown as CommandContext;
 
 test('a file’s task removes what the file made, and asks about another topology of its name', {
@@ -70,7 +70,7 @@ test('a file’s task removes what the file made, and asks about another topolog
   const byHand = await fixture.create(spec);
   await expect(perform('down')).rejects.toBeInstanceOf(Cancelled);
   expect(asked).toHaveLength(1);
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   expect(fixture.get(byHand.id).nodes).toHaveLength(2);
   await removeTopology({ monitor: fixture.monitor, operation: work() }, byHand.id);
 
@@ -99,6 +99,6 @@ test('a file’s task finishes a creation that was interrupted', async () => {
     Uri.file(folder) as never,
     work(),
   );
-  const finished = await fixture.monitor.query(id);
+  const finished = await fixture.monitor.queryNodesOrThrow(id);
   expect([finished.state, ...finished.nodes.map(observedRole)]).toEqual(['complete', 'master', 'replica']);
 });

@@ -9,7 +9,7 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { TopologyShape } from '../../../../src/core/model/spec';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { finishInterruptedCreation } from '../../../../src/topologies/start-stop/bring-up';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
@@ -28,7 +28,7 @@ afterAll(() => fixture.dispose());
 /** Another window, opened right after unless said otherwise: the process that created is known to be gone. */
 async function another(afterMs = 0): Promise<EngineMonitor> {
   const engine = await fixture.engine();
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: async () => engine.endpoint,
     log: testLog,
     now: () => Date.now() + afterMs,
@@ -66,7 +66,7 @@ test('a creation that died before its first container is shown as partial, and c
   await createAndDie(spec, '(1 of 6)');
   const engine = await fixture.engine();
   for (const row of await listTopologyContainers(engine)) {
-    if (row.labels?.name === spec.name) await removeContainer(engine, row.facts.id);
+    if (row.nodeLabels?.name === spec.name) await removeContainer(engine, row.facts.id);
   }
   // A young network may be one whose containers are about to be created.
   const monitor = await another(600_000);
@@ -104,7 +104,7 @@ test('an interrupted topology that is created again keeps its ports, although th
   await createAndDie(spec, '(4 of 6)');
   const engine = await fixture.engine();
   // The creator may have died before it started any of them.
-  for (const { labels, facts } of await listTopologyContainers(engine)) {
+  for (const { nodeLabels: labels, facts } of await listTopologyContainers(engine)) {
     if (labels?.name === spec.name) await startContainer(engine, facts.id, work().signal);
   }
   const { host } = engine.endpoint;
@@ -126,7 +126,7 @@ async function interruptedWithPortTaken(): Promise<{ name: string; firstPort: nu
   await createAndDie(spec, '(4 of 6)');
   const engine = await fixture.engine();
   // Containers are created side by side, so the last one may exist already.
-  for (const { labels, facts } of await listTopologyContainers(engine)) {
+  for (const { nodeLabels: labels, facts } of await listTopologyContainers(engine)) {
     if (labels?.name !== spec.name) continue;
     fixture.adopt(labels.topology);
     if (labels.port === spec.firstPort + 5) await removeContainer(engine, facts.id);

@@ -10,11 +10,11 @@ test('a command that has just started lists the engine once, and again whenever 
   const monitor = relay.monitor();
   onTestFinished(() => monitor.dispose());
   // Events of other tests cause the same requests as a full listing.
-  const everything = vi.spyOn(TopologyLister.prototype, 'everything');
+  const everything = vi.spyOn(TopologyLister.prototype, 'listEverything');
   onTestFinished(() => everything.mockRestore());
   const fullListings = () => everything.mock.calls.length;
-  await monitor.relist();
+  await monitor.relistTopologies();
   expect(fullListings()).toBe(1);
-  await monitor.relist();
+  await monitor.relistTopologies();
   expect(fullListings()).toBe(2);
 });

@@ -88,7 +88,8 @@ test('the relay runs again after an outside restart, and reaches a node that is 
   await succeed('up', fixture.get(id).name);
   await succeed('add', id, 'replica', '--of', nodeAt(1).name);
   await fixture.see(id, 'the new node', 30_000, ({ nodes }) => nodes.length === 4);
-  const added = fixture.get(id).nodes.find(({ intended }) => intended === 'replica') ?? nodeAt(3);
+  const added =
+    fixture.get(id).nodes.find(({ intendedRole: intended }) => intended === 'replica') ?? nodeAt(3);
   await expect.poll(() => dial(nodeAt(0), added), { timeout: 30_000 }).toBe(String(added.port));
   expect(await dial(added, nodeAt(0))).toBe(String(nodeAt(0).port));
 });
@@ -101,9 +102,11 @@ test('without the relay, as in clusters of earlier releases, search is reported 
   await expect.poll(() => relays(node)).toBe('0');
   const searchMisses = await missedBySearch(node);
   expect(searchMisses).toHaveLength(2);
-  const topology = await fixture.monitor.query(id);
+  const topology = await fixture.monitor.queryNodesOrThrow(id);
   const nodes = topology.nodes.map((one) =>
-    one.id === node.id ? { ...one, evidence: { searchMisses } as NodeEvidence } : one,
+    one.id === node.id
+      ? { ...one, evidence: { portsUnreachableBySearch: searchMisses } as NodeEvidence }
+      : one,
   );
   expect(evaluateRulesWithoutDelay({ ...topology, nodes }, 0, [searchCannotReachMastersRule])).toMatchObject([
     { rule: 'search-cut-off', nodes: [node.id] },

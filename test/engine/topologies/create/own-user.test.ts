@@ -23,7 +23,7 @@ testRows([
   try {
     const { id } = await fixture.create(await fixture.spec('replication', image, { replicas: 0 }));
     try {
-      const master = node(fixture.get(id), (one) => one.intended === 'master');
+      const master = node(fixture.get(id), (one) => one.intendedRole === 'master');
       const { stdout } = await execInContainer(await fixture.engine(), requireContainer(master).id, [
         'stat',
         '-c',

@@ -36,11 +36,11 @@ afterAll(async () => {
 
 /** A target that can be reached by one route only. */
 function only(route: RouteName, target: ServerTarget): ServerTarget {
-  const { published, address, ...rest } = target;
+  const { publishedAddress: published, containerAddress: address, ...rest } = target;
   return {
     ...rest,
-    published: route === 'published' ? published : undefined,
-    address: route === 'address' ? address : undefined,
+    publishedAddress: route === 'published' ? published : undefined,
+    containerAddress: route === 'address' ? address : undefined,
     avoidsTunnel: route !== 'tunnel',
   };
 }
@@ -51,11 +51,11 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     for (const c of open) c.close();
   });
   const to = (t: TopologySnapshot, role: string, secret?: string) => {
-    const found = node(t, (n) => n.intended === role);
+    const found = node(t, (n) => n.intendedRole === role);
     const connection = new NodeConnection(
       only(
         route,
-        buildServerTarget(engine, found, async () => adminLogin({ password: secret }, found.intended)),
+        buildServerTarget(engine, found, async () => adminLogin({ password: secret }, found.intendedRole)),
       ),
     );
     open.push(connection);
@@ -74,11 +74,11 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
   test('a sentinel and a cluster node answer with their views', async () => {
     const view = await queryNode(
       to(sentinel, 'sentinel', password),
-      { kind: 'sentinel', masters: [sentinel.name] },
+      { kind: 'sentinel', masterNames: [sentinel.name] },
       Date.now,
       3000,
     );
-    expect(view).toMatchObject({ kind: 'sentinel', views: [{ masterName: sentinel.name, quorum: 2 }] });
+    expect(view).toMatchObject({ kind: 'sentinel', masterViews: [{ masterName: sentinel.name, quorum: 2 }] });
     const answer = await queryNode(to(cluster, 'replica'), { kind: 'data', cluster: true }, Date.now, 3000);
     expect(answer).toMatchObject({ kind: 'data', cluster: { state: 'ok' } });
   });
@@ -120,7 +120,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
   test('a hundred concurrent pipelines get their own replies, and a closed connection rejects commands', async () => {
     const connection = to(cluster, 'master');
     const replies = await Promise.all(
-      Array.from({ length: 100 }, (_, i) => connection.batch([['ECHO', String(i)], ['PING']])),
+      Array.from({ length: 100 }, (_, i) => connection.runAllSettled([['ECHO', String(i)], ['PING']])),
     );
     expect(replies.map((r) => r[0])).toEqual(Array.from({ length: 100 }, (_, i) => String(i)));
     connection.close();
@@ -129,9 +129,16 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
 });
 
 /** A node of the topology with a password, as something else may stand where its server should be. */
-const behind = (published: ServerTarget['published'], address: ServerTarget['address']): ServerTarget => {
-  const found = node(sentinel, (n) => n.intended === 'master');
-  return { ...buildServerTarget(engine, found, async () => ({ password })), published, address };
+const behind = (
+  published: ServerTarget['publishedAddress'],
+  address: ServerTarget['containerAddress'],
+): ServerTarget => {
+  const found = node(sentinel, (n) => n.intendedRole === 'master');
+  return {
+    ...buildServerTarget(engine, found, async () => ({ password })),
+    publishedAddress: published,
+    containerAddress: address,
+  };
 };
 
 test('where its port and its address refuse, as in a dev container, a server is reached through its container', async () => {
@@ -144,7 +151,7 @@ test('where its port and its address refuse, as in a dev container, a server is 
 });
 
 test('a different server at the container’s address gets no password and no writes', async () => {
-  const other = node(cluster, (n) => n.intended === 'master').container;
+  const other = node(cluster, (n) => n.intendedRole === 'master').container;
   const heard: string[] = [];
   const listener = createServer((socket) =>
     socket
@@ -168,10 +175,10 @@ test('a different server at the container’s address gets no password and no wr
 });
 
 test('ten simultaneous connections need only one tunnel to verify their route', async () => {
-  const found = node(sentinel, (n) => n.intended === 'replica');
+  const found = node(sentinel, (n) => n.intendedRole === 'replica');
   const target = only('published', {
     ...buildServerTarget(engine, found, async () => ({ password })),
-    key: 'new',
+    routesKey: 'new',
   });
   let tunnels = 0;
   const tunnel: ServerTarget['openTunnel'] = () => {
@@ -186,7 +193,7 @@ test('ten simultaneous connections need only one tunnel to verify their route', 
 });
 
 test('a tunnel to a port where nothing listens says so', async () => {
-  const found = node(sentinel, (n) => n.intended === 'master');
+  const found = node(sentinel, (n) => n.intendedRole === 'master');
   const target = buildServerTarget(engine, { ...found, port: 1 }, async () => undefined);
   const connection = new NodeConnection(only('tunnel', target));
   const answer = await queryNode(connection, { kind: 'data', cluster: false }, Date.now, 3000);

@@ -94,7 +94,7 @@ test('a backup is restored into it, and into a new topology of the same kind', {
   timeout: 180_000,
 }, async () => {
   await backUpTopology(fixture.app, fixture.get(id), name, work());
-  const backup = (await listBackups(await fixture.engine())).saved.find((one) => one.name === name);
+  const backup = (await listBackups(await fixture.engine())).completed.find((one) => one.name === name);
   if (!backup) throw new Error('no backup');
   onTestFinished(() => deleteBackups({ monitor: fixture.monitor, operation: work() }, [backup]));
   await fixture.run(fixture.master(id), 'FLUSHALL');
@@ -112,7 +112,7 @@ test('nodes are added on spare ports until none is left, and removed again', {
   tags: ['release'],
   timeout: 240_000,
 }, async () => {
-  await fixture.add(id, { kind: 'replica', of: fixture.master(id).id });
+  await fixture.add(id, { kind: 'replica', masterId: fixture.master(id).id });
   await fixture.add(id, { kind: 'sentinels', count: 2, quorum: 3 });
   expect(fixture.get(id).nodes).toHaveLength(8);
   await expectIntact();

@@ -21,7 +21,7 @@ test('slot statistics come from each master, with the metrics that it has enable
 
   const plain = await querySlotStats(fixture.monitor, t.id);
   expect(isSlotStats(plain)).toBe(true);
-  expect(plain.silent).toEqual([]);
+  expect(plain.mastersWithoutStats).toEqual([]);
   expect(Object.keys(plain.metrics)).toEqual(['keys']);
   expect(plain.metrics.keys?.[slot]).toBe(1);
   expect(plain.metrics.keys?.every((n) => n >= 0)).toBe(true);
@@ -36,6 +36,6 @@ test('slot statistics come from each master, with the metrics that it has enable
 
   await fixture.run(owner, 'ACL', 'SETUSER', 'default', '-cluster|slot-stats');
   const refused = await querySlotStats(fixture.monitor, t.id);
-  expect(refused.silent).toEqual([{ node: owner.name, why: expect.stringContaining('NOPERM') }]);
+  expect(refused.mastersWithoutStats).toEqual([{ node: owner.name, why: expect.stringContaining('NOPERM') }]);
   expect(refused.metrics.keys?.[slot]).toBe(-1);
 });

@@ -36,7 +36,7 @@ testRows<[string, TopologyShape, string, Partial<Spec>]>([
     await fixture.stopAll(id);
     await fixture.startAll(id);
     await fixture.expectHealthy(id);
-    await fixture.add(id, { kind: 'replica', of: fixture.master(id).id });
+    await fixture.add(id, { kind: 'replica', masterId: fixture.master(id).id });
     await runFailover({ monitor: fixture.monitor, operation: work() }, id, fixture.master(id).id);
     await fixture.expectHealthy(id);
     expect(fixture.master(id).port).not.toBe(port);

@@ -9,10 +9,10 @@ async function main(): Promise<void> {
   const app = createApplication({}, silentLog);
   const temporary = await createTemporaryTopology(
     app,
-    { spec: JSON.parse(process.argv[2] ?? ''), ports: { firstPort: 'required' } },
+    { spec: JSON.parse(process.argv[2] ?? ''), portRequirements: { firstPort: 'required' } },
     work(),
   );
-  const { access, needsAddressMap } = temporary;
+  const { connectionSettings: access, needsAddressMap } = temporary;
   const mapped = Object.keys(JSON.parse(access.variables.REDIS_NAT_MAP ?? '')).length;
   process.stdout.write(JSON.stringify({ mapped, needsAddressMap }));
   await temporary.remove(work());

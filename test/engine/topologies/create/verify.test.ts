@@ -24,12 +24,12 @@ const outcomes = async (id: string) =>
 test('Verify fails the right checks for a stopped replica and a frozen sentinel, and then for a stopped master', async () => {
   const spec = await fixture.spec('sentinel', 'redis:8.0', { downAfterMs: 60_000 });
   const { id, nodes } = await fixture.create(spec);
-  const [master, gone, stays] = nodes.filter((n) => n.intended !== 'sentinel') as [
+  const [master, gone, stays] = nodes.filter((n) => n.intendedRole !== 'sentinel') as [
     NodeSnapshot,
     NodeSnapshot,
     NodeSnapshot,
   ];
-  const silent = node(fixture.get(id), (n) => n.intended === 'sentinel');
+  const silent = node(fixture.get(id), (n) => n.intendedRole === 'sentinel');
   await docker('stop', '-t', '1', requireContainer(gone).name);
   await docker('kill', '-s', 'STOP', requireContainer(silent).name);
   try {

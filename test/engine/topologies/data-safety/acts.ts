@@ -36,7 +36,7 @@ const move =
 
 async function killHead(app: Application, t: TopologySnapshot): Promise<TopologySnapshot> {
   await killNodes({ monitor: app.monitor, operation: work() }, [headOf(t).id]);
-  await app.monitor.relist();
+  await app.monitor.relistTopologies();
   return (await app.monitor.queryNodes(t.id)) ?? t;
 }
 
@@ -105,13 +105,13 @@ export const ACTS = {
     return repair(app, t, { kind: 'repoint', replicas: [second.id], master: headOf(t).id }, operation);
   },
   'loses a replica that was half added': async (app, t, operation) => {
-    const plan = await prepareNodeAddition(app.monitor, t.id, { kind: 'replica', of: headOf(t).id });
-    const { signal, step } = work((told, cancel) => / synchronizes with /.test(told) && cancel());
+    const plan = await prepareNodeAddition(app.monitor, t.id, { kind: 'replica', masterId: headOf(t).id });
+    const { signal, reportStep: step } = work((told, cancel) => / synchronizes with /.test(told) && cancel());
     const both = (what: Text) => {
       step(what);
-      operation.step(what);
+      operation.reportStep(what);
     };
-    await growTopology(app, t, plan, { signal, step: both }).catch((error: unknown) => {
+    await growTopology(app, t, plan, { signal, reportStep: both }).catch((error: unknown) => {
       if (!(error instanceof Cancelled)) throw error;
     });
   },
@@ -121,7 +121,7 @@ export const ACTS = {
   },
   'is restored from a backup': async (app, t, operation) => {
     await backUpTopology(app, t, t.name, work());
-    const { saved } = await listBackups(await app.monitor.connect());
+    const { completed: saved } = await listBackups(await app.monitor.connect());
     const backup = saved.find(({ name }) => name === t.name);
     if (!backup) throw new Error('no backup');
     return restoreTopology(app, backup, t, operation);

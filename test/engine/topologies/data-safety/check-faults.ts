@@ -35,7 +35,7 @@ const WHO = {
   'the master': headOf,
   'a replica': (t) => node(t, (n) => replicasOf(t).includes(n)),
   'the target': (t) => master(t, 1),
-  'a sentinel': (t) => node(t, (n) => n.intended === 'sentinel'),
+  'a sentinel': (t) => node(t, (n) => n.intendedRole === 'sentinel'),
 } satisfies Record<string, (t: TopologySnapshot) => NodeSnapshot | undefined>;
 
 /** Who stops or stands still, at which step of which operation. */
@@ -71,7 +71,7 @@ export function checkFaults(rows: readonly Row[]): void {
   afterAll(async () => {
     repairer.dispose();
     await fixture.dispose();
-    window.sessions.dispose();
+    window.engineSessions.dispose();
   }, 60_000);
 
   async function check(row: Row): Promise<void> {

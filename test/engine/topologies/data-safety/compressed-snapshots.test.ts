@@ -7,9 +7,9 @@ import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import type { NodeVolume } from '../../../../src/core/stored/node-volumes';
-import { decodeSnapshotHeader } from '../../../../src/topologies/data-files/decode-snapshot';
-import { discardLeftoverSyncSnapshots } from '../../../../src/topologies/data-files/discard-sync-snapshots';
-import { EMPTY_SNAPSHOT } from '../../../../src/topologies/data-files/sync-snapshot';
+import { decodeRdbHeader } from '../../../../src/topologies/data-files/decode-snapshot';
+import { discardLeftoverSyncRdbs } from '../../../../src/topologies/data-files/discard-sync-snapshots';
+import { EMPTY_RDB } from '../../../../src/topologies/data-files/sync-snapshot';
 import { readOrphanedNode } from '../../../../src/topologies/rebuild/orphaned-nodes';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { planShardStarts } from '../../../../src/topologies/start-stop/prepare-starts';
@@ -52,7 +52,7 @@ async function pair(persistence: 'rdb' | 'none') {
 
 async function stepsFor({ id }: TopologySnapshot, nodes: string[]) {
   const plans = await planShardStarts(
-    { monitor: fixture.monitor, topology: await fixture.monitor.query(id), operation: work() },
+    { monitor: fixture.monitor, topology: await fixture.monitor.queryNodesOrThrow(id), operation: work() },
     nodes,
   );
   return plans.flatMap(({ steps, losses }) =>
@@ -82,15 +82,13 @@ test('the beginning of a compressed snapshot is decoded, or said to be unknown',
       `zstd -19 --stream-size=${snapshot.length}`,
     ]) {
       const file = await compress(snapshot, line);
-      const { bytes } = await decodeSnapshotHeader(
-        Buffer.concat([file, Buffer.from('*1\r\n$5\r\nMULTI\r\n')]),
-      );
+      const { bytes } = await decodeRdbHeader(Buffer.concat([file, Buffer.from('*1\r\n$5\r\nMULTI\r\n')]));
       expect(bytes, line).toEqual(snapshot.subarray(0, 2048));
-      expect((await decodeSnapshotHeader(file.subarray(0, 60))).whyUnreadable, line).toContain(
+      expect((await decodeRdbHeader(file.subarray(0, 60))).whyUnreadable, line).toContain(
         'truncated or damaged',
       );
     }
-  expect((await decodeSnapshotHeader(await compress(Buffer.from('other'), 'zstd'))).whyUnreadable).toContain(
+  expect((await decodeRdbHeader(await compress(Buffer.from('other'), 'zstd'))).whyUnreadable).toContain(
     'no snapshot',
   );
 });
@@ -142,12 +140,18 @@ test('a compressed snapshot that a synchronization left is recognized by a start
     readOrphanedNode(await fixture.engine(), volume, requireContainer(master).id, NEVER_ABORTED);
 
   await putSnapshot(master, await compress(left, 'zstd'));
-  expect(await read()).toMatchObject({ hasSyncSnapshot: true, server: { product: 'valkey', minor: 1 } });
-  await discardLeftoverSyncSnapshots(fixture.monitor, [master.id]);
-  expect((await snapshotOf(master)).toString('latin1')).toBe(EMPTY_SNAPSHOT);
+  expect(await read()).toMatchObject({
+    hasSyncRdb: true,
+    dataWriterVersion: { product: 'valkey', minor: 1 },
+  });
+  await discardLeftoverSyncRdbs(fixture.monitor, [master.id]);
+  expect((await snapshotOf(master)).toString('latin1')).toBe(EMPTY_RDB);
 
   await putSnapshot(master, UNKNOWN);
-  expect(await read()).toMatchObject({ hasSyncSnapshot: true, server: { product: 'valkey', minor: 2 } });
-  await discardLeftoverSyncSnapshots(fixture.monitor, [master.id]);
+  expect(await read()).toMatchObject({
+    hasSyncRdb: true,
+    dataWriterVersion: { product: 'valkey', minor: 2 },
+  });
+  await discardLeftoverSyncRdbs(fixture.monitor, [master.id]);
   expect(await snapshotOf(master)).toEqual(UNKNOWN);
 });

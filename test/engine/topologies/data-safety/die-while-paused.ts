@@ -15,7 +15,7 @@ async function main(): Promise<void> {
   const app = createApplication({ discoversTopologies: true }, silentLog);
   const topology = await readTopology(app, name);
   await withOutdatedSentinelsPaused(
-    { monitor: app.monitor, operation: { signal: NEVER_ABORTED, step() {} } },
+    { monitor: app.monitor, operation: { signal: NEVER_ABORTED, reportStep() {} } },
     topology.id,
     findNodeByName(topology, master),
     async () => {

@@ -27,7 +27,7 @@ const recreation = (node: NodeSnapshot): RecreateStep => ({
   node: toNodeRef(node),
   what: text('The container of {0} is recreated with its data', node.name),
   change: { kind: 'fixedAddress' },
-  before: [],
+  commandsBeforeStop: [],
 });
 
 /** The replica that a failover makes master when none is chosen. */
@@ -175,7 +175,7 @@ onServers('redis:8.8', (image) => {
       { timeoutMs: 10_000 },
     );
     await fixture.see(t.id, 'the master is silent', 10_000, ({ nodes }) =>
-      nodes.some(({ id, answer }) => id === old.id && answer.kind === 'unreachable'),
+      nodes.some(({ id, pollResult }) => id === old.id && pollResult.kind === 'unreachable'),
     );
     await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, replica?.id ?? '', 'promote');
     const now = await fixture.see(t.id, 'it follows', 30_000, (s) => {
@@ -219,7 +219,7 @@ onServers('redis:8.8', (image) => {
     const promoted = (onStep?: (step: string) => void) =>
       runPromotion({ monitor: fixture.monitor, operation: work(onStep) }, t.id, replica.id, 'promote');
     const stateOfOld = async () => {
-      await fixture.monitor.relist();
+      await fixture.monitor.relistTopologies();
       return fixture.get(t.id).nodes.find(({ id }) => id === old.id)?.container?.state;
     };
     execFileSync('docker', ['pause', requireContainer(old).id]);
@@ -245,13 +245,17 @@ onServers('redis:8.8', (image) => {
     execFileSync('docker', ['restart', ...replicasOf(t).map(({ container }) => container?.id ?? '')]);
     const now = await fixture.see(t.id, 'both replicas wait for their master', 20_000, (s) => {
       const waiting = s.nodes.filter(
-        ({ answer }) =>
-          answer.kind === 'data' &&
-          answer.replication.role === 'replica' &&
-          answer.replication.link === 'down',
+        ({ pollResult }) =>
+          pollResult.kind === 'data' &&
+          pollResult.replication.role === 'replica' &&
+          pollResult.replication.linkStatus === 'down',
       );
       // The replicas can be back before the master's last reply has expired.
-      return waiting.length === 2 && s.nodes.filter(({ answer }) => answer.kind === 'data').length === 2 && s;
+      return (
+        waiting.length === 2 &&
+        s.nodes.filter(({ pollResult }) => pollResult.kind === 'data').length === 2 &&
+        s
+      );
     });
     const why = { key: '{0} has not received any data from its master yet' };
     expect(planFailover(now)).toMatchObject({ kind: 'cannot', why, promotions: [] });
@@ -272,10 +276,10 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     const { id, container } = headOf(t);
     const { monitor } = fixture;
-    const relist = monitor.relist.bind(monitor);
+    const relist = monitor.relistTopologies.bind(monitor);
     const now = performance.now.bind(performance);
     let isAway = false;
-    monitor.relist = async () => {
+    monitor.relistTopologies = async () => {
       await relist();
       const current = monitor.store.findNode(id)?.node.container;
       if (isAway || current?.state !== 'running' || current.id === container?.id) return;
@@ -288,7 +292,7 @@ onServers('redis:8.8', (image) => {
       if (ms === 0) await recreated;
       else await expect(recreated).rejects.toThrow('has not responded yet');
     } finally {
-      monitor.relist = relist;
+      monitor.relistTopologies = relist;
       performance.now = now;
     }
     expect(isAway).toBe(true);
@@ -323,7 +327,7 @@ onServers('redis:8.8', (image) => {
     await expect(
       runFailover({ monitor: fixture.monitor, operation: cancelled }, t.id, undefined),
     ).rejects.toThrow(Cancelled);
-    const [leader, candidate, voter] = t.nodes.filter((n) => n.intended === 'sentinel');
+    const [leader, candidate, voter] = t.nodes.filter((n) => n.intendedRole === 'sentinel');
     if (!leader || !candidate || !voter) throw new Error('expected three sentinels');
     const old = headOf(t);
     // If both sentinels started a failover, each would vote for itself and then wait a minute. So only the candidate

@@ -2,8 +2,8 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { postponeSentinelFailover } from '../../../../src/topologies/holds/holds';
-import { releaseHolds } from '../../../../src/topologies/holds/release-holds';
+import { postponeSentinelFailover } from '../../../../src/topologies/promotion-blocks/promotion-blocks';
+import { releasePromotionBlocks } from '../../../../src/topologies/promotion-blocks/release-promotion-blocks';
 import { work } from '../../../fixtures/fixture';
 import { UserProject } from '../../../fixtures/user-project';
 
@@ -21,7 +21,9 @@ test('a sentinel whose connection to the master hangs gets its timeout back only
   await project.cli('a', 'CLIENT', 'PAUSE', '28000', 'WRITE');
   const pause = sleep(28_000);
   await project.says('s', 'SENTINEL MASTER main', /last-ping-sent\n\d{4}/);
-  expect(await releaseHolds({ monitor: project.monitor, operation: work() }, topology.id)).toEqual([]);
+  expect(await releasePromotionBlocks({ monitor: project.monitor, operation: work() }, topology.id)).toEqual(
+    [],
+  );
   await pause;
   expect(await project.docker('logs', project.name('s'))).not.toContain('+sdown master');
   expect(await project.cli('s', 'SENTINEL', 'MASTER', 'main')).toContain('down-after-milliseconds\n10000');

@@ -53,7 +53,7 @@ let isListening = false;
 function listenToReplies(): void {
   if (isListening) return;
   isListening = true;
-  for (const name of ['batch', 'batchBytes'] as const) {
+  for (const name of ['runAllSettled', 'runAllSettledAsBytes'] as const) {
     const send: (commands: readonly string[][], timeoutMs?: number) => Promise<unknown> =
       NodeConnection.prototype[name];
     Object.assign(NodeConnection.prototype, {
@@ -86,7 +86,7 @@ export async function withFaultAt(
   const cause = (): Promise<unknown> => (caused ??= onReply.exit(fault).catch((error: unknown) => error));
   const operation: OperationContext = {
     signal: new AbortController().signal,
-    step(what) {
+    reportStep(what) {
       steps.push(render(what));
       say(render(what));
       if (isStep(moment) && hasKey(what, STEPS[moment])) void cause();

@@ -56,13 +56,13 @@ onEveryServer('redis:8.0', (image) => {
     const listed = await connection.run(['CLUSTER', 'GETKEYSINSLOT', String(slot), '50000'], 20_000);
     const left = listed as string[];
     expect(left.length, 'keys that had not moved when the target was paused').toBeGreaterThan(1);
-    await connection.batch(
+    await connection.runAllSettled(
       left.map((key, i) => (i % 2 === 0 ? ['DEL', key] : ['SET', key, 'changed'])),
       20_000,
     );
     execFileSync('docker', ['unpause', requireContainer(to).id]);
     expect(await moving).toMatchObject({ outcome: 'done', slotsMoved: 1 });
-    const values = await (await fixture.monitor.connectionTo(to.id)).batch(
+    const values = await (await fixture.monitor.connectionTo(to.id)).runAllSettled(
       left.map((key) => ['GET', key]),
       20_000,
     );
@@ -196,7 +196,9 @@ onEveryServer('redis:8.0', (image) => {
     };
 
     const large = `${await fillSlot(fixture, from, few, 100)}:large`;
-    await (await fixture.monitor.connectionTo(from.id)).batchBytes([['SET', large, randomBytes(3_000_000)]]);
+    await (await fixture.monitor.connectionTo(from.id)).runAllSettledAsBytes([
+      ['SET', large, randomBytes(3_000_000)],
+    ]);
     await fixture.run(to, 'CONFIG', 'SET', 'proto-max-bulk-len', '1mb');
     const refusal = String(await move(few).catch((error: Failure) => error));
     expect(refusal).toContain(`Key ${large} of ${from.name} cannot be moved to ${to.name}`);
@@ -240,7 +242,7 @@ onEveryServer('redis:8.0', (image) => {
     let closings = 0;
     const isClosing = (command: string) => /STABLE/.test(command) && ++closings === 2;
     around({ test: isClosing }, async (send) => {
-      await (await fixture.monitor.connectionTo(to.id)).batchBytes([['ASKING'], ['SET', key, 'v']]);
+      await (await fixture.monitor.connectionTo(to.id)).runAllSettledAsBytes([['ASKING'], ['SET', key, 'v']]);
       await send();
       // If we stopped now, the open slot would show that the target has a key.
       expect(String(await fixture.run(to, 'CLUSTER', 'NODES')).includes(`[${slot}-<-`)).toBe(!isValkey);

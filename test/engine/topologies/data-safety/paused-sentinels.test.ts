@@ -109,7 +109,7 @@ test('a start that fails while the old master is master leaves the sentinels pau
   tags: ['release'],
 }, async () => {
   const project = await withMisledSentinel();
-  await project.monitor.relist();
+  await project.monitor.relistTopologies();
   const failing = withOutdatedSentinelsPaused(
     { monitor: project.monitor, operation: work() },
     project.of('b').id,

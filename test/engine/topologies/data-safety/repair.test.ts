@@ -27,7 +27,10 @@ async function emptyMaster(breakLink: readonly string[]) {
   execFileSync('docker', ['restart', requireContainer(master).id]);
   await fixture.monitor.refresh();
   await fixture.see(t.id, 'an empty master', 20_000, ({ nodes }) =>
-    nodes.some(({ id, answer }) => id === master.id && answer.kind === 'data' && answer.server.keys === 0),
+    nodes.some(
+      ({ id, pollResult }) =>
+        id === master.id && pollResult.kind === 'data' && pollResult.server.keyCount === 0,
+    ),
   );
   return { t, master, replica: node(t, (n) => n !== master) };
 }
@@ -57,7 +60,7 @@ test('the plan says so if a replica has more keys than the master it will copy',
   const plan = agreed(
     await repairer.plan(t.id, { kind: 'repoint', replicas: [replica.id], master: master.id }),
   );
-  expect(plan.costs.map((sentence) => render(sentence))).toEqual([
+  expect(plan.sideEffects.map((sentence) => render(sentence))).toEqual([
     `${replica.name} discards its data (keys: 100) and copies that of ${master.name} (keys: 3)`,
     `The data of ${replica.name} is compared first, and backed up if any of it would be lost`,
   ]);

@@ -171,7 +171,7 @@ onServers('redis:8.8', (image) => {
         execFileSync('docker', ['kill', requireContainer(old).id]);
     };
     const failover = runFailover(
-      { monitor: fixture.monitor, operation: { ...work(), step } },
+      { monitor: fixture.monitor, operation: { ...work(), reportStep: step } },
       t.id,
       next?.id,
     );
@@ -193,7 +193,7 @@ onServers('redis:8.8', (image) => {
     await startNodes({ monitor: fixture.monitor, operation: work() }, [master.id]);
     const bothHaveAll = () =>
       fixture.see(t.id, 'both have all', 20_000, ({ nodes }) =>
-        nodes.every(({ answer }) => answer.kind === 'data' && answer.server.keys === 100),
+        nodes.every(({ pollResult }) => pollResult.kind === 'data' && pollResult.server.keyCount === 100),
       );
     await bothHaveAll();
     await restartNodes({ monitor: fixture.monitor, operation: work() }, [replica?.id ?? '']);

@@ -32,7 +32,7 @@ function count(port: () => number | Promise<number>): Counter {
 
 async function counted({ id }: TopologySnapshot): Promise<number> {
   await waitUntilTopologyVerified({ monitor, operation: work() }, id, 60_000);
-  return Number(await fixture.run(headOf(await monitor.query(id)), 'GET', 'n'));
+  return Number(await fixture.run(headOf(await monitor.queryNodesOrThrow(id)), 'GET', 'n'));
 }
 
 test('a master that was killed and replaced accepts no write at its own address', async () => {
@@ -46,7 +46,9 @@ test('a master that was killed and replaced accepts no write at its own address'
   expect(await counter.stop()).toBe(0);
 });
 
-const BUSY = { withLock: () => Promise.reject(new Failure(text('{0} is busy: {1}', 'it', 'a test'))) };
+const BUSY = {
+  withDeferredLock: () => Promise.reject(new Failure(text('{0} is busy: {1}', 'it', 'a test'))),
+};
 
 testRows<[number, string, object]>([
   [2600, 'alone', {}],
@@ -67,16 +69,16 @@ testRows<[number, string, object]>([
     await sleep(3000);
     const acknowledged = await counter.stop();
     expect(await counted(t)).toBe(acknowledged);
-    expect(allSentinelViews(await monitor.query(t.id)).map(({ view }) => view.downAfterMs)).toEqual([
-      2000, 2000, 2000,
-    ]);
+    expect(
+      allSentinelViews(await monitor.queryNodesOrThrow(t.id)).map(({ view }) => view.downAfterMs),
+    ).toEqual([2000, 2000, 2000]);
   },
 );
 
 test('replicas are held only for the moment of the start if the sentinels cannot be told to wait', async () => {
   const t = await create('sentinel', IMAGE, { replicas: 1 });
   const [replica = headOf(t)] = replicasOf(t);
-  const sentinels = t.nodes.filter(({ intended }) => intended === 'sentinel');
+  const sentinels = t.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
   await killNodes(
     { monitor, operation: work() },
     [headOf(t), ...sentinels.slice(1)].map(({ id }) => id),
@@ -134,7 +136,7 @@ test('a replaced master stays a replica if it starts while all other nodes are s
   );
   await docker('stop', ...t.nodes.map((one) => requireContainer(one).name));
   await succeed('start', t.name, old.name);
-  await monitor.relist();
+  await monitor.relistTopologies();
   await expect(fixture.run(old, 'SET', 'k', 'v')).rejects.toThrow('READONLY');
 });
 

@@ -35,7 +35,7 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
     const t = await create('cluster', image, { replicasPerMaster: 0 });
     const [from, to] = [master(t, 0), master(t, 1)];
     for (const slot of firstSlots(from, SLOTS)) await fillSlot(fixture, from, slot, KEYS_PER_SLOT);
-    const open = async (): Promise<number> => openSlots(await fixture.monitor.query(t.id)).length;
+    const open = async (): Promise<number> => openSlots(await fixture.monitor.queryNodesOrThrow(t.id)).length;
 
     const child = spawn(process.execPath, [
       '--import',
@@ -56,7 +56,7 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
     if (meanwhile === 'repaired') await succeed('repair', t.name, '--yes', '--strategy', 'finish');
     else {
       const app = createHeadlessApplication(new Fixture().monitor, 'another window', 'next');
-      onTestFinished(() => app.sessions.dispose());
+      onTestFinished(() => app.engineSessions.dispose());
       await runOperation(app, t, { progressTitle: text('Taking over') }, work(), async () => {});
     }
     const before = await open();
@@ -77,13 +77,13 @@ test('no slot is opened if the lock is lost while the connection is being made',
   const t = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
   const [from, to] = [master(t, 0), master(t, 1)];
   const nodes = new MigrationNodePool(fixture.monitor, t, async (): Promise<void> => {
-    const hasConnected = nodes.of(to.id).controlConnection.route !== undefined;
+    const hasConnected = nodes.nodeById(to.id).controlConnection.route !== undefined;
     if (hasConnected) throw new LockLostFailure(text('Another operation has taken over'));
   });
   onTestFinished(() => nodes.close());
-  const importing = { state: 'importing', peerId: nodes.of(from.id).clusterId } as const;
-  await expect(setSlotStates(nodes.of(to.id), firstSlots(from, 3), importing)).rejects.toThrow(
+  const importing = { state: 'importing', peerId: nodes.nodeById(from.id).clusterId } as const;
+  await expect(setSlotStates(nodes.nodeById(to.id), firstSlots(from, 3), importing)).rejects.toThrow(
     LockLostFailure,
   );
-  expect(openSlots(await fixture.monitor.query(t.id))).toEqual([]);
+  expect(openSlots(await fixture.monitor.queryNodesOrThrow(t.id))).toEqual([]);
 });

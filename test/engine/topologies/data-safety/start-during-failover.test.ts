@@ -28,7 +28,7 @@ test('with a frozen replica, the sentinels end their failover before the old mas
   const startedAt = Date.parse(
     await docker('inspect', '-f', '{{.State.StartedAt}}', requireContainer(old).name),
   );
-  for (const sentinel of topology.nodes.filter(({ intended }) => intended === 'sentinel')) {
+  for (const sentinel of topology.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel')) {
     const log = await docker('logs', requireContainer(sentinel).name);
     const [, time] = /(\d+ \w+ \d{4} [\d:.]+) # \+switch-master/.exec(log) ?? [];
     expect(Date.parse(`${time} UTC`), log).toBeLessThan(startedAt);

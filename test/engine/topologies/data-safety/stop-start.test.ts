@@ -88,7 +88,7 @@ onServers('redis:8.0', (image) => {
     await fixture.see(t.id, 'both of its shard have all', 40_000, ({ nodes }) =>
       nodes
         .filter(({ shard }) => shard === master.shard)
-        .every(({ answer }) => answer.kind === 'data' && answer.server.keys === 100),
+        .every(({ pollResult }) => pollResult.kind === 'data' && pollResult.server.keyCount === 100),
     );
   });
 
@@ -175,7 +175,7 @@ test.each(['the lock is lost', 'the user cancels'])(
         monitor: fixture.monitor,
         operation: {
           signal: cancelled.signal,
-          step() {
+          reportStep() {
             isTooLate = true;
             if (what === 'the user cancels') cancelled.abort();
           },

@@ -12,7 +12,7 @@ const { fixture, create } = topologiesPerTest();
 
 test('a stop asks the nodes once for each wave, not for each node', async () => {
   const t = await create('cluster', 'redis:8.0', {});
-  const query = vi.spyOn(fixture.monitor, 'query');
+  const query = vi.spyOn(fixture.monitor, 'queryNodesOrThrow');
   await stopNodes(
     { monitor: fixture.monitor, operation: work() },
     t.nodes.map(({ id }) => id),

@@ -24,7 +24,7 @@ test('keys that a master would delete as it starts, because their slot is anothe
   await Promise.all([source, target].map((one) => fixture.run(one, 'CLUSTER', 'SAVECONFIG')));
   await docker('stop', ...t.nodes.map((one) => requireContainer(one).id));
   const ours = async () =>
-    (await listBackups(await fixture.engine())).saved.filter(({ name }) => name.startsWith(t.name));
+    (await listBackups(await fixture.engine())).completed.filter(({ name }) => name.startsWith(t.name));
   onTestFinished(
     async () => void (await deleteBackups({ monitor: fixture.monitor, operation: work() }, await ours())),
   );

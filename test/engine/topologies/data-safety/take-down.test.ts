@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
 import { readRegularFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
-import { readTakeDownRecords } from '../../../../src/core/docker/records/take-down-records';
+import { readShutdownRecords } from '../../../../src/core/docker/records/shutdown-records';
 import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import { LockLostFailure } from '../../../../src/core/model/operation-context';
 import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
@@ -37,8 +37,9 @@ afterAll(() => repairer.dispose());
 const said = (remarks: readonly Remark[]) => remarks.map(({ what }) => render(what)).join('\n');
 const setting = async (at: NodeSnapshot, name: string) =>
   ((await fixture.run(at, 'CONFIG', 'GET', name)) as string[])[1];
-const sentinelsOf = (t: TopologySnapshot) => t.nodes.filter(({ intended }) => intended === 'sentinel');
-const records = async (t: TopologySnapshot) => readTakeDownRecords(await fixture.engine(), t.id);
+const sentinelsOf = (t: TopologySnapshot) =>
+  t.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
+const records = async (t: TopologySnapshot) => readShutdownRecords(await fixture.engine(), t.id);
 const replica = (t: TopologySnapshot, i = 0) => node(t, (n) => n === replicasOf(t)[i]);
 
 async function cutLink(t: TopologySnapshot, which: NodeSnapshot) {
@@ -61,7 +62,8 @@ async function endsWith(t: TopologySnapshot, keys: number) {
   expect(await records(t)).toEqual([]);
 }
 
-const masterNow = async (t: TopologySnapshot) => masterChosenBySentinels(await monitor.query(t.id))?.name;
+const masterNow = async (t: TopologySnapshot) =>
+  masterChosenBySentinels(await monitor.queryNodesOrThrow(t.id))?.name;
 
 /** Lets the next start take longer than the sentinels wait. */
 const slowStart = (name: string, seconds: number) =>
@@ -81,11 +83,11 @@ onServers('redis:8.8', (image) => {
     expect(await setting(replica(t), 'replica-priority')).toBe('100');
     const views = fixture
       .get(t.id)
-      .nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []));
+      .nodes.flatMap(({ pollResult }) => (pollResult.kind === 'sentinel' ? pollResult.masterViews : []));
     await expect
       .poll(async () =>
-        (await monitor.query(t.id)).nodes.flatMap(({ answer }) =>
-          answer.kind === 'sentinel' ? answer.views.map((v) => v.downAfterMs) : [],
+        (await monitor.queryNodesOrThrow(t.id)).nodes.flatMap(({ pollResult }) =>
+          pollResult.kind === 'sentinel' ? pollResult.masterViews.map((v) => v.downAfterMs) : [],
         ),
       )
       .toEqual(views.map(() => 1000));
@@ -177,12 +179,12 @@ onEveryServer('redis:8.8', (image) => {
         }
         await fixture.see(t.id, 'a healthy cluster', 40_000, ({ nodes }) =>
           nodes.every(
-            ({ answer }) =>
-              answer.kind === 'data' &&
-              answer.cluster?.state === 'ok' &&
-              (answer.replication.role === 'master'
-                ? answer.replication.replicas.length === 1
-                : answer.replication.link === 'up'),
+            ({ pollResult }) =>
+              pollResult.kind === 'data' &&
+              pollResult.cluster?.state === 'ok' &&
+              (pollResult.replication.role === 'master'
+                ? pollResult.replication.replicas.length === 1
+                : pollResult.replication.linkStatus === 'up'),
           ),
         );
       }
@@ -200,7 +202,7 @@ onEveryServer('redis:8.8', (image) => {
       const head = headOf(t);
       await put(head, 2000);
       const connection = await monitor.connectionTo(head.id);
-      await connection.batch(
+      await connection.runAllSettled(
         Array.from({ length: 500 }, (_, i) => ['SET', `short:${i}`, 'v', 'PX', `${100 + i * 4}`]),
       );
       let isBusy = true;
@@ -427,7 +429,7 @@ testRows<[string, string, string | undefined]>([
   const head = headOf(t);
   if (rights) await fixture.run(head, 'ACL', 'SETUSER', 'default', 'reset', rights);
   await fixture.run(head, 'CONFIG', 'REWRITE');
-  await (await monitor.connectionTo(head.id)).batch([
+  await (await monitor.connectionTo(head.id)).runAllSettled([
     ['MULTI'],
     ['SET', 'a', '1'],
     ['SET', 'b', '1'],

@@ -77,7 +77,7 @@ testRows<['sentinel' | 'cluster']>([['sentinel'], forRelease(['cluster'])])(
       await expect.poll(() => counter.acknowledged, { timeout: 10_000 }).toBeGreaterThan(before + 20);
     }
     const acknowledged = await counter.stop();
-    await monitor.relist();
+    await monitor.relistTopologies();
     expect(Number(await fixture.run(master, 'GET', 'n'))).toBe(acknowledged);
   },
 );
@@ -98,7 +98,7 @@ test('a replica that slept through writes is not elected while their master is s
   for (const sentinel of sentinelNodes(t))
     await expect.poll(() => silenceMs(sentinel), { timeout: 15_000 }).toBeGreaterThan(5000);
   await succeed('unpause', t.name, replica.name);
-  await monitor.relist();
+  await monitor.relistTopologies();
   expect(await fixture.run(replica, 'CONFIG', 'GET', 'replica-priority')).toEqual(['replica-priority', '0']);
   await succeed('start', t.name, '--wait');
   await expect.poll(() => fixture.run(replica, 'GET', 'k')).toBe('kept');
@@ -110,6 +110,6 @@ test('a replica that slept through a failover follows the new master', async () 
   await succeed('pause', t.name, sleeper.name);
   await succeed('failover', t.name, next.name);
   await succeed('unpause', t.name);
-  await monitor.relist();
+  await monitor.relistTopologies();
   expect(await fixture.run(sleeper, 'INFO', 'replication')).toContain(`master_port:${next.port}\r`);
 });

@@ -61,7 +61,10 @@ async function blueprint(
   // Changed after it was made: the export must say what the nodes say, not what was asked for.
   if (shape === 'cluster')
     await setAnnouncedEndpoints({ monitor: fixture.monitor, operation: work() }, topology.id, 'host');
-  const made = buildExportBlueprint(fixture.get(topology.id), { server, password: true });
+  const made = buildExportBlueprint(fixture.get(topology.id), {
+    serverVersion: server,
+    requiresPassword: true,
+  });
   if (forHost) expect(new Set(made.nodes.map(({ address }) => address))).toEqual(new Set(['127.0.0.1']));
   await removeTopology({ monitor: fixture.monitor, operation: work() }, topology.id);
   return { made, secrets };
@@ -75,13 +78,14 @@ async function proven(
 ): Promise<string[]> {
   const nodes = made.nodes.map((node): NodeHandle => {
     const connection = new NodeConnection({
-      key: node.name,
+      routesKey: node.name,
       name: node.name,
-      published: { host: '127.0.0.1', port: node.publishedPort ?? 0 },
-      address: undefined,
+      publishedAddress: { host: '127.0.0.1', port: node.publishedPort ?? 0 },
+      containerAddress: undefined,
       openTunnel: () => Promise.reject(new Error('not wanted here')),
-      login: async () => adminLogin(secrets, node.role),
-      tls: async () => (authority === undefined ? undefined : { authority, name: node.name }),
+      readLogin: async () => adminLogin(secrets, node.role),
+      readTlsIdentity: async () =>
+        authority === undefined ? undefined : { caCertificate: authority, name: node.name },
     });
     const shard = made.nodes
       .filter((n) => n.role === 'master')
@@ -116,12 +120,12 @@ async function sendClientsHere(members: readonly NodeHandle[]): Promise<void> {
         .flatMap(([, , ...nodes]) => nodes.map(([place]) => place));
       return places.every((place) => place === '127.0.0.1') ? true : new ConditionNotMet(places.join(' '));
     },
-    { signal: work().signal, timeoutMs: 20_000, everyMs: 200 },
+    { signal: work().signal, timeoutMs: 20_000, pollIntervalMs: 200 },
   );
 }
 
 /** What of secrets must not be seen; the quoted words of our password, which every way of quoting leaves as they are. */
-const wordsOf = ({ users }: TopologySecrets) => ['quoted', ...Object.values(users ?? {})];
+const wordsOf = ({ userPasswords: users }: TopologySecrets) => ['quoted', ...Object.values(users ?? {})];
 
 function write(files: readonly ExportedFile[]): string {
   mkdirSync(resultsDir, { recursive: true });
@@ -189,9 +193,9 @@ testRows<[TopologyShape, string, Auth, Speech]>([
       });
       const ca = join(folder, `${made.name}-tls`, 'ca.crt');
       const authority = speech === 'TLS' ? readFileSync(ca, 'utf8') : undefined;
-      expect(await proven(made, its ? { users: its } : secrets, authority)).toEqual([]);
+      expect(await proven(made, its ? { userPasswords: its } : secrets, authority)).toEqual([]);
     } finally {
-      const names = [...made.nodes, ...(made.holder ? [made.holder] : [])].map((n) => n.name);
+      const names = [...made.nodes, ...(made.networkHolder ? [made.networkHolder] : [])].map((n) => n.name);
       await docker('rm', '-f', '-v', ...names);
       await run('docker', ['volume', 'rm', '-f', ...names], { timeoutMs: 60_000 });
       await tryRun('docker', ['network', 'rm', made.name], { timeoutMs: 60_000 });

@@ -37,13 +37,13 @@ async function shardOn(image: string, extraConfig: string[] = []) {
   async function failOver(from: NodeSnapshot, to: NodeSnapshot): Promise<number> {
     let seconds = 0;
     let writing = Promise.resolve(0);
-    const step: ReturnType<typeof work>['step'] = (what) => {
+    const step: ReturnType<typeof work>['reportStep'] = (what) => {
       const [, announced] = /waiting (\d+) s/.exec(render(what)) ?? [];
       if (announced === undefined) return;
       seconds = Number(announced);
       writing = longestWriteMs(from, (seconds - 1.5) * 1000);
     };
-    await runFailover({ monitor: fixture.monitor, operation: { ...work(), step } }, t.id, to.id);
+    await runFailover({ monitor: fixture.monitor, operation: { ...work(), reportStep: step } }, t.id, to.id);
     expect(await writing).toBeLessThan(2000);
     expect(await fixture.run(to, 'ROLE')).toContain('master');
     return seconds;
@@ -91,13 +91,13 @@ test('a forced failover waits for the voters too', { tags: ['release'] }, async 
   await elect(a);
   await elect(master);
   await killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   await runPromotion(
     { monitor: fixture.monitor, operation: { ...work(), acceptLoss: true } },
     id,
     b.id,
     'force',
   );
-  const { nodes } = await fixture.monitor.query(id);
+  const { nodes } = await fixture.monitor.queryNodesOrThrow(id);
   expect(nodes.filter((node) => node.id === b.id).map(observedRole)).toEqual(['master']);
 });

@@ -35,7 +35,8 @@ const create = async (shape: TopologyShape, image: string, policy: string, chang
 /** Writes 10 MB into one slot, or as much as the server takes. */
 async function fill(at: NodeSnapshot, slot = 0): Promise<void> {
   const connection = await fixture.monitor.connectionTo(at.id);
-  for (let i = 0; i < 20; i++) await connection.batch([['EVAL', FILL, '1', `{${tags()[slot]}}${i}-`]]);
+  for (let i = 0; i < 20; i++)
+    await connection.runAllSettled([['EVAL', FILL, '1', `{${tags()[slot]}}${i}-`]]);
   await fixture.run(at, 'WAIT', '1', '500');
   expect(await fixture.run(at, 'INFO', 'all')).toMatch(/evicted_keys:[1-9]|errorstat_OOM/);
 }
@@ -126,7 +127,7 @@ test('a small full cache is restored into itself and changed, with a password be
   onTestFinished(async () =>
     deleteBackups(
       { monitor: fixture.monitor, operation: work() },
-      (await listBackups(await fixture.engine())).saved.filter(({ topology }) => topology.id === t.id),
+      (await listBackups(await fixture.engine())).completed.filter(({ topology }) => topology.id === t.id),
     ),
   );
   await succeed('backup', t.name, t.name);
@@ -136,7 +137,7 @@ test('a small full cache is restored into itself and changed, with a password be
   await fixture.run(first, 'CONFIG', 'SET', 'hz', '17');
   await succeed('apply', t.name, '--set', 'maxmemoryMb=12', '--image', 'redis:8.6');
   const promoted = node(
-    await fixture.monitor.query(t.id, { relist: true }),
+    await fixture.monitor.queryNodesOrThrow(t.id, { relist: true }),
     (n) => observedRole(n) === 'master',
   );
   expect(await fixture.run(promoted, 'CONFIG', 'GET', 'hz')).toEqual(['hz', '17']);

@@ -107,13 +107,13 @@ async function expectHandover(shape: TopologyShape, image: string): Promise<void
     // Once every sentinel has itself seen all nodes in their new roles, none has a reason for a second failover.
     const views = async () =>
       (await fixture.monitor.queryNodes(t.id))?.nodes
-        .flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))
+        .flatMap(({ pollResult }) => (pollResult.kind === 'sentinel' ? pollResult.masterViews : []))
         .map(({ masterPort, masterRunId, configEpoch, flags, replicas }) => ({
           masterPort,
           hasReachedMaster: Boolean(masterRunId),
           configEpoch,
           flags,
-          replicas: replicas.map((replica) => `${replica.flags.join()} ${replica.linkOk}`),
+          replicas: replicas.map((replica) => `${replica.flags.join()} ${replica.isMasterLinkUp}`),
         }));
     const settled = {
       masterPort: chosen.port,
@@ -225,7 +225,7 @@ describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentine
         t.id,
         'answers again',
         20_000,
-        (s) => node(s, (n) => n.id === chosen.id).answer.kind === 'data',
+        (s) => node(s, (n) => n.id === chosen.id).pollResult.kind === 'data',
       );
       await unchanged();
 
@@ -289,7 +289,9 @@ test('sentinel: the master is dead and nobody has noticed; a replica is promoted
   const chosen = lastReplica(t.id);
   await runPromotion({ monitor: fixture.monitor, operation: work() }, t.id, chosen.id, 'promote');
   const named = await fixture.monitor.queryNodes(t.id);
-  const views = named?.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views : []));
+  const views = named?.nodes.flatMap((n) =>
+    n.pollResult.kind === 'sentinel' ? n.pollResult.masterViews : [],
+  );
   expect(views?.map((v) => v.masterPort)).toEqual([chosen.port, chosen.port, chosen.port]);
   await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
   await fixture.see(t.id, 'healthy', 30_000, (s) => topologyHealth(s).level === 'ok');
@@ -310,8 +312,8 @@ test('replication: a replica that was stopped meanwhile comes back as one of the
   expect(seen.lost).toBe(0);
   await startNodes({ monitor: fixture.monitor, operation: work() }, [other.id]);
   await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
-  const { answer } = node(fixture.get(t.id), (n) => n.id === other.id);
-  expect(answer.kind === 'data' && answer.replication).toMatchObject({ masterPort: chosen.port });
+  const { pollResult } = node(fixture.get(t.id), (n) => n.id === other.id);
+  expect(pollResult.kind === 'data' && pollResult.replication).toMatchObject({ masterPort: chosen.port });
   await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });
 

@@ -63,9 +63,9 @@ async function expectListed(shape: TopologyShape, image: string) {
   for (const sentinel of sentinelNodes(topology))
     expect(await lab.run(sentinel, 'SENTINEL', 'REPLICAS', name)).toHaveLength(replicas.length);
 
-  await window.monitor.relist();
+  await window.monitor.relistTopologies();
   window.monitor.setViewing('test', id);
-  const liveCount = () => window.get(id).nodes.find((node) => node.id === master.id)?.soleWrites;
+  const liveCount = () => window.get(id).nodes.find((node) => node.id === master.id)?.unreplicatedWrites;
   await expect.poll(liveCount).toEqual({ least: ledger.length, most: ledger.length });
   window.monitor.setViewing('test', undefined);
 

@@ -35,7 +35,7 @@ const seeNewStream = (id: string, before?: NodeSnapshot) =>
     return (
       stream !== (before && replicationOf(before)?.replicationId) &&
       facts.every(
-        (one) => one && one.replicationId === stream && (one.role === 'master' || one.link === 'up'),
+        (one) => one && one.replicationId === stream && (one.role === 'master' || one.linkStatus === 'up'),
       )
     );
   });

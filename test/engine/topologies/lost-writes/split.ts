@@ -43,7 +43,7 @@ export async function unwatched(lab: Fixture, shape: TopologyShape, image: strin
   const topology = await lab.create(await lab.spec(shape, image, changes));
   const { id, name } = topology;
   onTestFinished(async () => {
-    const { saved } = await listBackups(await lab.engine());
+    const { completed: saved } = await listBackups(await lab.engine());
     await deleteBackups(
       { monitor: lab.monitor, operation: work() },
       saved.filter((backup) => backup.topology.id === id),
@@ -64,7 +64,7 @@ export async function unwatched(lab: Fixture, shape: TopologyShape, image: strin
   const demotion = () =>
     lab.see(id, 'the old master as a replica', 40_000, ({ nodes }) => {
       const facts = nodes.filter((one) => one.id === master.id).map(replicationOf)[0];
-      return facts?.role === 'replica' && facts.link === 'up';
+      return facts?.role === 'replica' && facts.linkStatus === 'up';
     });
   return { id, name, topology, master, replicas, client, heir, demotion };
 }

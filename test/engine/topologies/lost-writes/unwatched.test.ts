@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { TopologyShape } from '../../../../src/core/model/spec';
 import { requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
-import { removePartition } from '../../../../src/topologies/partition/cut';
+import { removePartition } from '../../../../src/topologies/partition/cut-off-nodes';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { onServers } from '../../../fixtures/variants';

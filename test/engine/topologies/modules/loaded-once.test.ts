@@ -38,7 +38,7 @@ afterAll(async () => {
   await fixture.dispose();
 }, 60_000);
 
-const dataNodes = (t: TopologySnapshot) => t.nodes.filter((n) => n.intended !== 'sentinel');
+const dataNodes = (t: TopologySnapshot) => t.nodes.filter((n) => n.intendedRole !== 'sentinel');
 const containers = (nodes: readonly NodeSnapshot[]) => nodes.map((n) => requireContainer(n).name);
 
 /** As sentinels and failovers let servers do; the file names the module then. */
@@ -120,14 +120,14 @@ async function madeBefore({ container }: NodeSnapshot): Promise<void> {
     Entrypoint: ['docker-entrypoint.sh'],
   };
   await engine.docker.createContainer(wish);
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
 }
 
 test('a node from 1.0.0 that loads its modules twice can be started by us, and by Docker once it is repaired', {
   tags: ['release'],
 }, async () => {
   const node = () => {
-    const found = fixture.get(cluster).nodes.find((n) => n.intended === 'replica');
+    const found = fixture.get(cluster).nodes.find((n) => n.intendedRole === 'replica');
     if (!found) throw new Error('no replica');
     return found;
   };
@@ -153,7 +153,7 @@ test('a node from 1.0.0 that loads its modules twice can be started by us, and b
     remedy: { repair: { kind: 'startNodes', nodes } },
   });
   // An image with several modules fails on whichever comes first.
-  expect(ended?.evidence[0]?.words).toMatch(/^Can't load module from \S+\.so: server aborting/);
+  expect(ended?.evidence[0]?.content).toMatch(/^Can't load module from \S+\.so: server aborting/);
   await repairer.repair(cluster, { kind: 'startNodes', nodes });
 
   await rewrite([node()]);

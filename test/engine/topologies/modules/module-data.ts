@@ -77,14 +77,14 @@ export class ModuleData extends Fixture {
     super();
     afterAll(async () => {
       const engine = await this.engine();
-      for (const { id, topology } of (await listBackups(engine)).saved)
+      for (const { id, topology } of (await listBackups(engine)).completed)
         if (topology.id === this.#id) await deleteBackup(engine, id);
       await this.dispose();
     });
   }
 
   now(id: string = this.#id): Promise<TopologySnapshot> {
-    return this.monitor.query(id, { relist: true, retry: true });
+    return this.monitor.queryNodesOrThrow(id, { relist: true, retry: true });
   }
 
   /** Replaces the keys with new ones, and notes how they read. @throws Unavailable */

@@ -96,7 +96,7 @@ test('returning stranded keys drops a rule only with consent', async () => {
   const [owner, other] = ends(t);
   await setSlot(other, 'IMPORTING', owner);
   const lines = ['TS.ADD {b}x 1 1', 'TS.CREATE {b}y', 'TS.CREATERULE {b}x {b}y AGGREGATION sum 10'];
-  await (await data.monitor.connectionTo(other.id)).batch(
+  await (await data.monitor.connectionTo(other.id)).runAllSettled(
     lines.flatMap((line) => [['ASKING'], line.split(' ')]),
   );
   await data.run(other, 'CLUSTER', 'SETSLOT', SLOT, 'STABLE');

@@ -21,7 +21,7 @@ describe.each(['cluster', 'sentinel'] as const)('the keys, rules and labels of m
 
   async function expectSameIn(name: string): Promise<void> {
     onTestFinished(async () => void (await succeed('down', name)));
-    await data.monitor.relist();
+    await data.monitor.relistTopologies();
     await data.expectSame(data.monitor.store.topologies.find((t) => t.name === name)?.id ?? name);
   }
 

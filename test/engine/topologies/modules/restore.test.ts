@@ -23,7 +23,7 @@ const fixture = new Fixture();
 const created: string[] = [];
 afterAll(async () => {
   const engine = await fixture.engine();
-  for (const { id, topology } of (await listBackups(engine)).saved)
+  for (const { id, topology } of (await listBackups(engine)).completed)
     if (created.includes(topology.id)) await deleteBackup(engine, id);
   await fixture.dispose();
 }, 60_000);
@@ -80,8 +80,8 @@ test('search indexes come back whole, on replicas too, after a canceled restore,
   expect(await run(master, 'FT._LIST')).toEqual(['later']);
 
   expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id)).toEqual({
-    keys: 1,
-    expired: 0,
+    keyCount: 1,
+    expiredCount: 0,
   });
   for (const at of t.nodes) {
     expect(await search(at)).toEqual([1, 'p:1']);
@@ -117,8 +117,8 @@ test('a time-series rule goes on with its current bucket, and is named if a clus
   const backup = await backUp(t);
   await run(master, 'FLUSHALL');
   expect(await restoreBackup({ monitor: fixture.monitor, operation: work() }, backup, t.id)).toEqual({
-    keys: 2,
-    expired: 0,
+    keyCount: 2,
+    expiredCount: 0,
   });
   await run(master, 'TS.MADD raw 2 7 raw 11 1');
   for (const at of t.nodes) await expect.poll(() => run(at, 'TS.RANGE sums - +')).toEqual([[0, '12']]);
@@ -132,7 +132,7 @@ test('a time-series rule goes on with its current bucket, and is named if a clus
     backup,
     id,
   );
-  expect([accepted.keys, accepted.remarks?.length]).toEqual([2, 1]);
+  expect([accepted.keyCount, accepted.remarks?.length]).toEqual([2, 1]);
 });
 
 /** Functions are outside of keys too, and every image has them. */
@@ -153,7 +153,7 @@ test('a snapshot without keys reaches the master, its replica and its AOF', asyn
       for (const server of from)
         await emptyMasterForRestore({ monitor: fixture.monitor, operation: work() }, to.masters[0], {
           kind: 'load',
-          snapshot: await server.snapshotWithoutKeys(),
+          keylessRdb: await server.createRdbWithoutKeys(),
           indexes: [],
         });
     },

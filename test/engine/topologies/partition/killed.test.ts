@@ -23,7 +23,7 @@ async function killAt(
   const [, signal] = await once(await stage.startOther(job, step, t.name), 'exit');
   expect(signal).toBe('SIGKILL');
   await expireWork(t.id);
-  return lab.monitor.query(t.id, { relist: true });
+  return lab.monitor.queryNodesOrThrow(t.id, { relist: true });
 }
 
 const PLACES = [['containers'], forRelease(['host'])] as const;
@@ -35,7 +35,7 @@ testRows<['containers' | 'host']>(PLACES)(
     const master = connect(headOf(t));
     for (const step of ['Cutting off', 'Recording the partition']) {
       expect((await killAt('partition', step, t)).partition).toMatchObject({
-        nodes: [headOf(t).id],
+        cutOffNodeIds: [headOf(t).id],
         isUnfinished: true,
       });
       expect(await succeed('heal', t.name)).toContain('Healed the partition');
@@ -56,7 +56,7 @@ testRows<['containers' | 'host']>(PLACES)(
     await connect(old).set(KEY, 7);
     await lab.untilReplaced(t);
     for (const step of ['Copying the data', 'a replica of', 'Reconnecting', 'Removing the record'])
-      expect((await killAt('heal', step, t)).partition?.nodes, step).toEqual([old.id]);
+      expect((await killAt('heal', step, t)).partition?.cutOffNodeIds, step).toEqual([old.id]);
     await lab.heal(t.id);
     expect(lab.get(t.id).partition).toBeUndefined();
     const backups = lab.monitor.store.backups.filter(({ topology }) => topology.id === t.id);

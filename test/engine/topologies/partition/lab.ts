@@ -89,7 +89,7 @@ export class PartitionLab extends AppFixture {
 
   async partition(id: string, ...nodes: readonly Pick<NodeSnapshot, 'name'>[]): Promise<void> {
     const names = nodes.map(({ name }) => name);
-    await proposePartition(this.app, await this.monitor.query(id), names).run(work());
+    await proposePartition(this.app, await this.monitor.queryNodesOrThrow(id), names).run(work());
   }
 
   masterAmong(id: string, ids: readonly string[]): Promise<NodeSnapshot> {
@@ -107,13 +107,15 @@ export class PartitionLab extends AppFixture {
   }
 
   async heal(id: string, operation = work()): Promise<HealOutcome> {
-    return (await proposeHeal(this.app, await this.monitor.query(id))).run(operation);
+    return (await proposeHeal(this.app, await this.monitor.queryNodesOrThrow(id))).run(operation);
   }
 
   /** The value of {@link KEY} in a backup, as a server loads it. */
   async savedValue(name: string | undefined, { spec }: TopologySnapshot): Promise<number> {
     const engine = await this.engine();
-    const backup = requireTopologyExists((await listBackups(engine)).saved.find((one) => one.name === name));
+    const backup = requireTopologyExists(
+      (await listBackups(engine)).completed.find((one) => one.name === name),
+    );
     return withLoadedBackupServers(
       engine,
       { image: requireTopologyExists(spec).image, modules: [] },

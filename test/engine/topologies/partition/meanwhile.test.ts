@@ -124,7 +124,9 @@ testRows<['aof' | 'none']>([['aof'], forRelease(['none'])])(
 
     const { started, backups } = await lab.heal(t.id);
     expect(started).toEqual([heir?.name]);
-    const master = connect(requireTopologyExists(masterChosenBySentinels(await lab.monitor.query(t.id))));
+    const master = connect(
+      requireTopologyExists(masterChosenBySentinels(await lab.monitor.queryNodesOrThrow(t.id))),
+    );
     expect(await master.incr('before')).toBe(2);
     expect(await master.wait(2, 30_000)).toBe(2);
     const backup = backups.find(({ node }) => node === old.name)?.backup;
@@ -230,7 +232,7 @@ test('after a prune, a window and a new process still know of the partition, and
   await lab.partition(t.id, replica);
   const before = lab.get(t.id).partition;
   await prune(t);
-  expect((await lab.monitor.query(t.id, { relist: true })).partition).toEqual(before);
+  expect((await lab.monitor.queryNodesOrThrow(t.id, { relist: true })).partition).toEqual(before);
   expect((await cli('status', t.name)).stdout).toContain(`Network partition: ${replica.name} cannot reach`);
   await succeed('heal', t.name);
   const master = connect(headOf(t));

@@ -11,7 +11,7 @@ import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { hostOf, observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
-import { reconnectCutOffNodes } from '../../../../src/topologies/partition/cut';
+import { reconnectCutOffNodes } from '../../../../src/topologies/partition/cut-off-nodes';
 import { proposeHeal } from '../../../../src/topologies/partition/partition';
 import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { accessAs } from '../../../fixtures/checked-data';
@@ -38,7 +38,7 @@ async function splitBrain(shape: TopologyShape, image: string, changes: Partial<
   const beyond = connect(requireTopologyExists(replicasOf(t)[0]), access);
   await expect.poll(() => writer.last).toBeGreaterThan(10);
   await lab.partition(t.id, old);
-  expect(lab.get(t.id).partition).toEqual({ nodes: [old.id], since: expect.any(Number) });
+  expect(lab.get(t.id).partition).toEqual({ cutOffNodeIds: [old.id], since: expect.any(Number) });
   const atCut = writer.last;
   expect(await beyond.ping()).toBe('PONG');
 
@@ -52,7 +52,9 @@ async function splitBrain(shape: TopologyShape, image: string, changes: Partial<
   await expect
     .poll(
       async () =>
-        (await proposeHeal(lab.app, await lab.monitor.query(t.id))).remarks.map((one) => render(one)),
+        (await proposeHeal(lab.app, await lab.monitor.queryNodesOrThrow(t.id))).remarks.map((one) =>
+          render(one),
+        ),
       {
         timeout: 10_000,
       },
@@ -191,7 +193,7 @@ testRows<[TopologyShape, number]>([
     expect(remarks).toHaveLength(backups.length);
     if (backups.length > 0) expect(await lab.savedValue(backups[0]?.backup, t)).toBe(last);
     else expect([await roleOf(old), Number(await connect(old).get(KEY))]).toEqual(['master', last]);
-    const { saved } = await listBackups(await lab.engine());
+    const { completed: saved } = await listBackups(await lab.engine());
     expect(saved.filter(({ topology }) => topology.id === t.id)).toHaveLength(backups.length);
   },
   120_000,
@@ -202,16 +204,21 @@ test('a restart ends the cut of a node, and a frozen node keeps the partition fr
   const [first, second] = [requireTopologyExists(replicasOf(t)[0]), requireTopologyExists(replicasOf(t)[1])];
   await lab.partition(t.id, first, second);
   await docker('restart', requireContainer(first).id);
-  await lab.see(t.id, 'one node less', 10_000, ({ partition }) => String(partition?.nodes) === second.id);
+  await lab.see(
+    t.id,
+    'one node less',
+    10_000,
+    ({ partition }) => String(partition?.cutOffNodeIds) === second.id,
+  );
   await docker('pause', requireContainer(second).id);
-  await lab.monitor.relist();
+  await lab.monitor.relistTopologies();
   await expect(lab.heal(t.id)).rejects.toThrow(`${second.name} is not responding, so data`);
   await docker('unpause', requireContainer(second).id);
   await docker('restart', requireContainer(second).id);
   await lab.see(t.id, 'no partition', 10_000, ({ partition }) => !partition);
   await waitUntilTopologyReady(lab.app, lab.get(t.id), work());
   await lab.partition(t.id, headOf(t));
-  expect(lab.get(t.id).partition?.nodes).toEqual([headOf(t).id]);
+  expect(lab.get(t.id).partition?.cutOffNodeIds).toEqual([headOf(t).id]);
 }, 120_000);
 
 test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, and healing removes it for good', async () => {
@@ -219,7 +226,7 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
   const master = headOf(t);
   const restart = async (): Promise<void> => {
     await docker('restart', '-t', '1', requireContainer(master).id);
-    await lab.monitor.relist();
+    await lab.monitor.relistTopologies();
     await lab.see(t.id, 'the master', 20_000, (now) => now.nodes.every(observedRole));
   };
   const linked = (): Promise<number> => connect(master).wait(2, 3000);
@@ -229,7 +236,7 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
   await lab.partition(t.id, master);
   expect(await succeed('cli', t.name, '--node', master.name, 'CONFIG', 'REWRITE')).toContain('OK');
   await restart();
-  expect([lab.get(t.id).partition?.nodes, await linked()]).toEqual([[master.id], 0]);
+  expect([lab.get(t.id).partition?.cutOffNodeIds, await linked()]).toEqual([[master.id], 0]);
   await lab.heal(t.id);
   await restart();
   await expect.poll(linked, { timeout: 20_000 }).toBe(2);
@@ -282,7 +289,7 @@ test('healing goes on if a replica copies its master during its backup, which on
     if (render(what).includes('Copying the data'))
       execFileSync('docker', ['exec', requireContainer(node).id, 'sh', '-c', copy], { timeout: 30_000 });
   };
-  const { backups, remarks } = await lab.heal(t.id, { ...work(), step });
+  const { backups, remarks } = await lab.heal(t.id, { ...work(), reportStep: step });
   expect([backups, remarks.map((one) => render(one))]).toEqual([
     [],
     [expect.stringContaining('could not be backed up')],

@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
-import { removePartition } from '../../../../src/topologies/partition/cut';
+import { removePartition } from '../../../../src/topologies/partition/cut-off-nodes';
 import { runPartitionHeal } from '../../../../src/topologies/partition/run-heal';
 import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { expireWork } from '../../../fixtures/expire-work';
@@ -29,7 +29,7 @@ const STILL_MS = 10_000;
 
 /** Nobody else writes, so the highest value anywhere must be the last that was acknowledged. */
 async function expectKept(t: TopologySnapshot, writer: Writer): Promise<void> {
-  const now = await lab.monitor.query(t.id, { relist: true });
+  const now = await lab.monitor.queryNodesOrThrow(t.id, { relist: true });
   expect(now.partition).toBeUndefined();
   await waitUntilTopologyReady(lab.app, now, work());
   const last = await writer.stop();
@@ -37,7 +37,7 @@ async function expectKept(t: TopologySnapshot, writer: Writer): Promise<void> {
   const master = await lab.masterAmong(t.id, shard);
   const client = connect(master);
   const values = [Number(await client.get(KEY))];
-  for (const { name, topology } of (await listBackups(await lab.engine())).saved)
+  for (const { name, topology } of (await listBackups(await lab.engine())).completed)
     if (topology.id === t.id) values.push(await lab.savedValue(name, t));
   expect(last).toBeGreaterThan(0);
   expect(Math.max(...values)).toBe(last);
@@ -99,7 +99,7 @@ test('no write is lost if healing stalls before it resumes writes, and the senti
       monitor: lab.monitor,
       operation: {
         ...work(),
-        step(what) {
+        reportStep(what) {
           if (next === 'goes on' && render(what).includes('Reconnecting')) next = 'stands still';
         },
         async assertLockHeld() {
@@ -129,7 +129,9 @@ test('a canceled heal resumes writes; after a killed one, they wait for a heal e
   const cancel = async (): Promise<void> => {
     const stop = new AbortController();
     const step = (what: Text): void => void (render(what).includes('Copying the data') && stop.abort());
-    await expect(lab.heal(t.id, { ...work(), signal: stop.signal, step })).rejects.toThrow(Cancelled);
+    await expect(lab.heal(t.id, { ...work(), signal: stop.signal, reportStep: step })).rejects.toThrow(
+      Cancelled,
+    );
   };
   await cancel();
   expect(lab.get(t.id).partition?.isUnfinished).toBeUndefined();
@@ -143,7 +145,7 @@ test('a canceled heal resumes writes; after a killed one, they wait for a heal e
   await run('docker', ['restart', '-t', '1', ...cut.map((node) => requireContainer(node).id)], {
     timeoutMs: 60_000,
   });
-  expect((await lab.monitor.query(t.id, { relist: true })).partition?.isUnfinished).toBe(true);
+  expect((await lab.monitor.queryNodesOrThrow(t.id, { relist: true })).partition?.isUnfinished).toBe(true);
   expect(writer.last).toBe(waiting);
   await lab.see(t.id, 'all nodes', 20_000, ({ nodes }) => nodes.every(observedRole));
   await lab.heal(t.id);

@@ -25,7 +25,7 @@ test('a rebuild does not redirect the replica of an outside server that has the 
     work().signal,
   );
   for (const one of t.nodes) await removeContainer(engine, requireContainer(one).id);
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
 
   await rebuildTopology({ monitor: fixture.monitor, topology: fixture.get(t.id), operation: work() });
 

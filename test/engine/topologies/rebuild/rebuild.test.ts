@@ -43,7 +43,7 @@ async function create(
   fixture.monitor.beginCreating(id, {});
   for (const { container } of earlier ? nodeSpecsOf(spec) : [])
     await createVolume(engine, { name: `${container}-${id.slice(0, 8)}`, labels });
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
   await createTopology({ monitor: fixture.monitor, operation: work() }, spec, createSecrets(spec), { id });
   await write(id, 'k');
   return fixture.get(id);
@@ -56,10 +56,12 @@ const masters = async (id: string): Promise<NodeSnapshot[]> =>
 async function write(id: string, prefix: string): Promise<void> {
   for (const master of await masters(id)) {
     const connection = await fixture.monitor.connectionTo(master.id);
-    await connection.batch(Array.from({ length: KEYS }, (_, i) => ['SET', `${prefix}${i}`, 'x']));
-    const { answer } = master;
+    await connection.runAllSettled(Array.from({ length: KEYS }, (_, i) => ['SET', `${prefix}${i}`, 'x']));
+    const { pollResult } = master;
     const replicas =
-      answer.kind === 'data' && answer.replication.role === 'master' ? answer.replication.replicas : [];
+      pollResult.kind === 'data' && pollResult.replication.role === 'master'
+        ? pollResult.replication.replicas
+        : [];
     await connection.run(['WAIT', String(replicas.length), '10000'], 11_000);
   }
 }
@@ -73,7 +75,7 @@ async function pruneContainers(id: string): Promise<void> {
   for (const { facts, rawLabels } of await listTopologyContainers(engine))
     if (rawLabels[LABEL.topology] === id && facts.state !== 'running')
       await removeContainer(engine, facts.id);
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
 }
 
 /** Removes a topology's network, and lets another network take its subnet. */
@@ -86,7 +88,7 @@ async function pruneNetwork({ name }: TopologySnapshot): Promise<void> {
     IPAM: { Driver: 'default', Config: [{ Subnet: subnet }] },
   });
   onTestFinished(() => removeNetwork(engine, other.id));
-  await fixture.monitor.relist();
+  await fixture.monitor.relistTopologies();
 }
 
 async function kill({ id }: NodeSnapshot): Promise<void> {
@@ -94,7 +96,7 @@ async function kill({ id }: NodeSnapshot): Promise<void> {
   await expect
     .poll(
       async () => {
-        await fixture.monitor.relist();
+        await fixture.monitor.relistTopologies();
         return fixture.monitor.store.findNode(id)?.node.container?.state;
       },
       { timeout: 20_000 },
@@ -110,7 +112,7 @@ const up = ({ name }: TopologySnapshot) =>
 async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {
   const { monitor } = new Fixture();
   try {
-    await monitor.relist();
+    await monitor.relistTopologies();
     return monitor.store.get(id);
   } finally {
     monitor.dispose();
@@ -137,9 +139,9 @@ describeRows<[string, boolean]>([['this version', false], forRelease(['an earlie
       await pruneContainers(t.id);
       await pruneNetwork(t);
       const names = t.nodes.map(({ name }) => name);
-      expect((await seenAfresh(t.id))?.missing?.nodes.map(({ name }) => name)).toEqual(names);
+      expect((await seenAfresh(t.id))?.missingParts?.nodes.map(({ name }) => name)).toEqual(names);
 
-      expect(await up(t)).toEqual({ id: t.id, made: false });
+      expect(await up(t)).toEqual({ id: t.id, wasCreated: false });
 
       expect(await keys(t.id)).toBe(KEYS);
       await fixture.expectHealthy(t.id);
@@ -148,7 +150,8 @@ describeRows<[string, boolean]>([['this version', false], forRelease(['an earlie
       // The fixture gives every shape a port for sentinels.
       const unused = shape === 'sentinel' ? {} : { firstSentinelPort: 0 };
       expect({ ...now?.spec, ...unused }).toEqual({ ...t.spec, ...unused });
-      const places = ({ nodes }: TopologySnapshot) => nodes.map((n) => [n.name, n.intended, n.shard, n.port]);
+      const places = ({ nodes }: TopologySnapshot) =>
+        nodes.map((n) => [n.name, n.intendedRole, n.shard, n.port]);
       expect(now && places(now)).toEqual(places(t));
       for (const { container } of t.spec?.tls ? fixture.get(t.id).nodes : []) {
         const certificate = await readContainerFile(
@@ -182,7 +185,7 @@ testRows<['none' | 'rdb']>([['none'], forRelease(['rdb'])])(
     const { findings } = await diagnoseTopology(fixture.app, t.id);
     expect(findings.filter(({ causedBy }) => !causedBy).map(({ rule }) => rule)).toEqual(['parts-removed']);
 
-    expect((await repairTopology(fixture.app, t.id, {}, work())).resolved).toBe(true);
+    expect((await repairTopology(fixture.app, t.id, {}, work())).isResolved).toBe(true);
 
     expect(await keys(t.id)).toBe(KEYS);
     expect(fixture.get(t.id).nodes).toHaveLength(2);
@@ -193,7 +196,7 @@ test('a master that was replaced while it had no container comes back as a repli
   tags: ['release'],
 }, async () => {
   const t = await create('replication', { replicas: 1 });
-  const [old, heir] = [fixture.master(t.id), node(t, (n) => n.intended === 'replica')];
+  const [old, heir] = [fixture.master(t.id), node(t, (n) => n.intendedRole === 'replica')];
   await kill(old);
   await pruneContainers(t.id);
   await fixture.run(heir, 'REPLICAOF', 'NO', 'ONE');
@@ -220,7 +223,7 @@ test('if all containers are gone, a master that died before it saved does not wi
 
 test('without persistence, keys that were deleted do not come back', async () => {
   const t = await create('replication', { persistence: 'none', replicas: 0 });
-  await fixture.add(t.id, { kind: 'replica', of: fixture.master(t.id).id });
+  await fixture.add(t.id, { kind: 'replica', masterId: fixture.master(t.id).id });
   await fixture.run(fixture.master(t.id), 'FLUSHALL');
   await fixture.stopAll(t.id);
   await pruneContainers(t.id);
@@ -239,7 +242,7 @@ test('a topology that lost its first node with its volume is still complete', {
   await pruneContainers(t.id);
   await removeVolume(await fixture.engine(), first.container?.volumeName ?? '');
   const now = await seenAfresh(t.id);
-  expect([now?.state, now?.missing]).toEqual(['complete', undefined]);
+  expect([now?.state, now?.missingParts]).toEqual(['complete', undefined]);
 });
 
 describe('if the holder of a shared network is removed while the nodes run', { tags: ['docker'] }, () => {
@@ -274,7 +277,7 @@ test('a rebuild that was canceled halfway is finished by the next', async () => 
   await pruneNetwork(t);
   const canceled = work((step, cancel) => step === `Recreating ${t.nodes[1]?.name}` && cancel());
   await expect(bringUpTopology(fixture.app, t.spec as Spec, canceled)).rejects.toThrow(/cancel/i);
-  expect(fixture.get(t.id).missing?.nodes).toHaveLength(2);
+  expect(fixture.get(t.id).missingParts?.nodes).toHaveLength(2);
   await up(t);
   await fixture.expectHealthy(t.id);
   expect(await keys(t.id)).toBe(KEYS);

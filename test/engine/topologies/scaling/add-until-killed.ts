@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { render } from '../../../../src/core/model/text';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { testLog } from '../../../lab/test-log';
 
@@ -11,14 +11,14 @@ import { testLog } from '../../../lab/test-log';
  */
 async function main(): Promise<void> {
   const id = process.argv[2] ?? '';
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   await monitor.refresh();
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
   const plan = await prepareNodeAddition(monitor, id, { kind: 'shard', replicas: 1 });
-  await addNodes({ monitor, operation: { signal: new AbortController().signal, step } }, plan);
+  await addNodes({ monitor, operation: { signal: new AbortController().signal, reportStep: step } }, plan);
 }
 
 void main();

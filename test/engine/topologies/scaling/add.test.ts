@@ -7,8 +7,8 @@ import { masterOf, observedRole, topologyStructure } from '../../../../src/core/
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import {
-  describeAdditionObstacle,
   type NodeAdditionRequest,
+  whyCannotAddNodes,
 } from '../../../../src/topologies/scaling/plan-addition';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -29,7 +29,7 @@ const add = async (id: string, request: NodeAdditionRequest) => {
 async function demand(id: string, shape: string): Promise<void> {
   const t = await fixture.see(id, 'healthy', 15_000, (s) => topologyHealth(s).level === 'ok' && s);
   expect(render(describeShapeCompactly(t))).toBe(shape);
-  expect(t.joining ?? []).toEqual([]);
+  expect(t.joiningNodes ?? []).toEqual([]);
   const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
 }
@@ -48,7 +48,7 @@ onServers('redis:8.0', (image) => {
     expect([observedRole(fresh), claimedSlotsOf(fresh)]).toEqual(['master', []]);
     expect(await fixture.run(fresh, 'FUNCTION', 'LIST')).toHaveLength(1);
     await demand(t.id, 'cluster 4+4');
-    const widened = await add(t.id, { kind: 'replica', of: fresh.id });
+    const widened = await add(t.id, { kind: 'replica', masterId: fresh.id });
     expect(topologyStructure(widened).shards.map(({ replicas }) => replicas.length)).toEqual([1, 1, 1, 2]);
     await demand(t.id, 'cluster 4+5');
     await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
@@ -63,7 +63,7 @@ onServers('redis:8.0', (image) => {
     });
     const [master] = t.nodes;
     if (!master) throw new Error('a master');
-    await add(t.id, { kind: 'replica', of: master.id });
+    await add(t.id, { kind: 'replica', masterId: master.id });
     await demand(t.id, 'replication 1+3');
     const watched = await add(t.id, { kind: 'sentinels', count: 3, quorum: 2 });
     expect(watched).toMatchObject({
@@ -75,9 +75,9 @@ onServers('redis:8.0', (image) => {
     await demand(t.id, 'sentinel 1+3+4');
     const quorums = fixture
       .get(t.id)
-      .nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views : []));
+      .nodes.flatMap((n) => (n.pollResult.kind === 'sentinel' ? n.pollResult.masterViews : []));
     expect(quorums.map((v) => v.quorum)).toEqual([3, 3, 3, 3]);
-    await add(t.id, { kind: 'replica', of: master.id });
+    await add(t.id, { kind: 'replica', masterId: master.id });
     await demand(t.id, 'sentinel 1+4+4');
     await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
     expect(await fixture.leftovers(t.id)).toEqual([]);
@@ -117,10 +117,10 @@ onServers('redis:8.0', (image) => {
 test('sentinels look for a new replica at once, and keep their period', async () => {
   const spec = await fixture.spec('sentinel', 'redis:8.0', { replicas: 1, auth: 'password' });
   const t = await fixture.create(spec, { password: 'p w"1' });
-  const sentinels = t.nodes.filter(({ intended }) => intended === 'sentinel');
+  const sentinels = t.nodes.filter(({ intendedRole: intended }) => intended === 'sentinel');
   // With this period, no sentinel would look by itself.
   for (const one of sentinels) await fixture.run(one, 'SENTINEL', 'DEBUG', 'INFO-PERIOD', '600000');
-  await add(t.id, { kind: 'replica', of: node(t, (n) => observedRole(n) === 'master').id });
+  await add(t.id, { kind: 'replica', masterId: node(t, (n) => observedRole(n) === 'master').id });
   await demand(t.id, 'sentinel 1+2+3');
   for (const one of sentinels)
     expect(String(await fixture.run(one, 'SENTINEL', 'DEBUG'))).toContain('INFO-PERIOD,600000,');
@@ -139,13 +139,13 @@ test('a new replica follows the chosen master, also one that was created for the
   for (const n of t.nodes) await fixture.run(n, 'CONFIG', 'SET', 'cluster-allow-replica-migration', 'no');
   await fixture.run(moved, 'CLUSTER', 'REPLICATE', myselfEntryOf(second.master)?.id ?? '');
   await fixture.see(t.id, 'it follows the other master', 30_000, (now) => {
-    const { answer } = node(now, (n) => n.id === id);
-    const facts = answer.kind === 'data' ? answer.replication : undefined;
-    return facts?.role === 'replica' && facts.masterPort === second.master?.port && facts.link === 'up';
+    const { pollResult } = node(now, (n) => n.id === id);
+    const facts = pollResult.kind === 'data' ? pollResult.replication : undefined;
+    return facts?.role === 'replica' && facts.masterPort === second.master?.port && facts.linkStatus === 'up';
   });
   await fixture.run(moved, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
-  const request = { kind: 'replica', of: id } as const;
-  await fixture.see(t.id, 'all know it as master', 30_000, (now) => !describeAdditionObstacle(now, request));
+  const request = { kind: 'replica', masterId: id } as const;
+  await fixture.see(t.id, 'all know it as master', 30_000, (now) => !whyCannotAddNodes(now, request));
   const grown = await add(t.id, request);
   const fresh = node(grown, (n) => n.index === t.nodes.length);
   expect(masterOf(fresh, grown)?.id).toBe(id);
@@ -168,7 +168,7 @@ test('a replica whose synchronization keeps starting over is given up, with the 
   const writer = (async () => {
     while (isWriting) await fixture.run(master, 'SET', 'hot', 'x'.repeat(20_000));
   })();
-  const refusal = await add(t.id, { kind: 'replica', of: master.id }).catch((error) => error);
+  const refusal = await add(t.id, { kind: 'replica', masterId: master.id }).catch((error) => error);
   isWriting = false;
   await writer;
   expect(render(refusal.what)).toMatch(/has started over \d+ times/);

@@ -8,7 +8,7 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import {
   addNodes,
@@ -31,7 +31,7 @@ afterAll(() => fixture.dispose());
 async function later(): Promise<EngineMonitor> {
   const { endpoint } = await fixture.engine();
   const now = () => Date.now() + 600_000;
-  const monitor = createMonitor({ endpoint: async () => endpoint, log: testLog, now });
+  const monitor = createEngineMonitor({ endpoint: async () => endpoint, log: testLog, now });
   await monitor.refresh();
   return monitor;
 }
@@ -50,7 +50,7 @@ test('cluster: a canceled addition leaves no containers, and the other nodes for
       Cancelled,
     );
     const now = fixture.get(t.id);
-    expect([now.nodes.length, now.joining ?? [], now.state]).toEqual([6, [], 'complete']);
+    expect([now.nodes.length, now.joiningNodes ?? [], now.state]).toEqual([6, [], 'complete']);
     expect((await fixture.leftovers(t.id)).length).toBe(6 + 6 + 1);
     for (const n of now.nodes)
       expect(
@@ -69,19 +69,19 @@ test('an addition that fails because the master has died keeps the copy of its d
   );
   const old = node(t, (n) => observedRole(n) === 'master');
   await fixture.run(old, 'SET', 'k', 'v');
-  const plan = await prepareNodeAddition(fixture.monitor, t.id, { kind: 'replica', of: old.id });
+  const plan = await prepareNodeAddition(fixture.monitor, t.id, { kind: 'replica', masterId: old.id });
   const dying = work((step) => {
     if (step.includes('Checking')) execFileSync('docker', ['kill', requireContainer(old).id]);
   });
   await expect(addNodes({ monitor: fixture.monitor, operation: dying }, plan)).rejects.toThrow(
     'may have the only copy',
   );
-  const [added] = fixture.get(t.id).joining ?? [];
+  const [added] = fixture.get(t.id).joiningNodes ?? [];
   expect(added?.container.state).toBe('running');
   await expect(
     removeUnfinishedAddition(
       { monitor: fixture.monitor, topology: t, operation: work() },
-      added?.addition ?? '',
+      added?.additionId ?? '',
     ),
   ).rejects.toThrow('only copy');
   await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
@@ -94,10 +94,12 @@ test('removing an addition as unfinished is refused if another window has comple
   const of = node(t, (n) => observedRole(n) === 'master').id;
   await addNodes(
     { monitor: fixture.monitor, operation: work() },
-    await prepareNodeAddition(fixture.monitor, t.id, { kind: 'replica', of }),
+    await prepareNodeAddition(fixture.monitor, t.id, { kind: 'replica', masterId: of }),
   );
   const rows = await listTopologyContainers(await fixture.engine());
-  const [addition] = rows.flatMap(({ labels }) => (labels?.topology === t.id ? (labels.addition ?? []) : []));
+  const [addition] = rows.flatMap(({ nodeLabels: labels }) =>
+    labels?.topology === t.id ? (labels.addition ?? []) : [],
+  );
   const other = await later();
   await expect(
     removeUnfinishedAddition({ monitor: other, topology: t, operation: work() }, addition ?? ''),
@@ -116,37 +118,37 @@ test('an addition that a dead window has left can be finished or removed by anot
   const seen = monitor.store.get(t.id);
   expect(seen).toMatchObject({
     state: 'complete',
-    joining: [{ state: 'abandoned' }, { state: 'abandoned' }],
+    joiningNodes: [{ state: 'abandoned' }, { state: 'abandoned' }],
   });
   expect(seen?.nodes.length).toBe(6);
-  const [first] = seen?.joining ?? [];
+  const [first] = seen?.joiningNodes ?? [];
   await finishInterruptedAddition({ monitor, operation: work() }, first?.id ?? '');
   expect(monitor.store.get(t.id)?.nodes.length).toBe(8);
-  expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
+  expect(monitor.store.get(t.id)?.joiningNodes ?? []).toEqual([]);
   await passes(monitor, t.id);
 
   await addAndDie(t.id, 'synchronizes');
   await monitor.refresh();
   const half = monitor.store.get(t.id);
-  const [left] = half?.joining ?? [];
+  const [left] = half?.joiningNodes ?? [];
   if (!half || !left) throw new Error('nothing was left');
-  await removeUnfinishedAddition({ monitor, topology: half, operation: work() }, left.addition);
+  await removeUnfinishedAddition({ monitor, topology: half, operation: work() }, left.additionId);
   await monitor.refresh();
-  expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
+  expect(monitor.store.get(t.id)?.joiningNodes ?? []).toEqual([]);
   await passes(monitor, t.id);
 
   // As if the window had died between creating a volume and its container.
   await addAndDie(t.id, 'Joining');
   await monitor.refresh();
   const incomplete = monitor.store.get(t.id);
-  const [created, lacking] = incomplete?.joining ?? [];
+  const [created, lacking] = incomplete?.joiningNodes ?? [];
   if (!incomplete || !created || !lacking) throw new Error('nothing was left');
   await removeContainer(await fixture.engine(), lacking.container.id);
   const error = await finishInterruptedAddition({ monitor, operation: work() }, created.id).catch(
     (e: unknown) => e,
   );
   expect(error).toBeInstanceOf(Failure);
-  await removeUnfinishedAddition({ monitor, topology: incomplete, operation: work() }, created.addition);
+  await removeUnfinishedAddition({ monitor, topology: incomplete, operation: work() }, created.additionId);
   expect(await fixture.leftovers(t.id)).toHaveLength(8 + 8 + 1);
   monitor.dispose();
   await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
@@ -202,7 +204,7 @@ test('cluster: a removal that is cancelled after draining goes on when it is ask
     migrations,
     t.id,
     gone.id,
-    again.plans[0]?.way ?? 'leave',
+    again.plans[0]?.strategy ?? 'leave',
   );
   await passes(fixture.monitor, t.id);
   expect((await fixture.leftovers(t.id)).join()).not.toContain(requireContainer(gone).name);

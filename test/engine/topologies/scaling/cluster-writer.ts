@@ -53,7 +53,7 @@ async function lostKeys(
       return slots.some(([first, last]) => slot >= first && slot <= last);
     });
     const connection = await fixture.monitor.connectionTo(master.id);
-    const found = await connection.batch(
+    const found = await connection.runAllSettled(
       mine.map((i) => ['GET', writer.key(i)]),
       10_000,
     );

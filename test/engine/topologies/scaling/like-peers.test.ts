@@ -52,7 +52,7 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
       await fixture.run(at, 'ACL', 'DELUSER', 'app');
     }
     await fixture.run(master, 'CONFIG', 'SET', 'replica-priority', '0');
-    const replica = await add(t.id, { kind: 'replica', of: master.id });
+    const replica = await add(t.id, { kind: 'replica', masterId: master.id });
     expect(await fixture.run(replica, 'ACL', 'USERS')).toEqual(await fixture.run(master, 'ACL', 'USERS'));
     expect(await fixture.run(replica, 'CONFIG', 'GET', 'replica-priority')).toContain('100');
     expect(await saved(replica, 'redis.conf')).toMatch(/^maxmemory 200mb$/m);
@@ -105,7 +105,7 @@ test('a new cluster replica is like its own master, and is kept once it has the 
   const master = node(t, (n) => n.index === 2);
   await fixture.run(master, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
   await fillSlot(fixture, master, 16_000, 100);
-  const replica = await add(t.id, { kind: 'replica', of: master.id });
+  const replica = await add(t.id, { kind: 'replica', masterId: master.id });
   expect(await fixture.run(replica, 'CONFIG', 'GET', 'maxmemory-policy')).toContain('volatile-ttl');
 
   await killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');

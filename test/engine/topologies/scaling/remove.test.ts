@@ -36,7 +36,7 @@ async function demand(id: string, shape: string, gone: readonly NodeSnapshot[]):
   expect(render(describeShapeCompactly(t))).toBe(shape);
   const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-  const said = JSON.stringify(t.nodes.map((n) => n.answer));
+  const said = JSON.stringify(t.nodes.map((n) => n.pollResult));
   for (const { ip, port } of gone.map(toNodeRef)) expect(said).not.toContain(`"ip":"${ip}","port":${port}`);
   const left = (await fixture.leftovers(id)).join('\n');
   for (const n of gone) {
@@ -58,7 +58,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
         { monitor: fixture.monitor, operation: work() },
         await prepareNodeAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 }),
       );
-      const grown = await fixture.monitor.query(t.id);
+      const grown = await fixture.monitor.queryNodesOrThrow(t.id);
       const plan = planSlotMoves(grown, resolveMigrationRequest(grown, { how: 'rebalance' }));
       if (plan.kind !== 'move') throw new Error('slots to move');
       const spread = await moveSlots(
@@ -102,7 +102,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     await remove(t.id, two, 'failover');
     await demand(t.id, 'sentinel 1+1+3', [one, two]);
     expect(fixture.get(t.id).state).toBe('complete');
-    const three = node(fixture.get(t.id), (n) => n.intended === 'sentinel');
+    const three = node(fixture.get(t.id), (n) => n.intendedRole === 'sentinel');
     await remove(t.id, three, 'leave');
     await demand(t.id, 'sentinel 1+1+2', [one, two, three]);
     await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
@@ -157,7 +157,7 @@ test('if a sentinel refuses the new quorum after a removal, the error gives the 
   tags: ['release'],
 }, async () => {
   const t = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', { sentinels: 4, quorum: 3 }));
-  const [gone, refusing] = t.nodes.filter((n) => n.intended === 'sentinel');
+  const [gone, refusing] = t.nodes.filter((n) => n.intendedRole === 'sentinel');
   if (!gone || !refusing) throw new Error('two sentinels');
   const recorded = work();
   const operation = {

@@ -39,7 +39,7 @@ async function filled(image: Server, changes: Partial<Spec> = { replicasPerMaste
       method ? { method } : {},
     );
   const moved = async () => {
-    const now = await fixture.monitor.query(t.id);
+    const now = await fixture.monitor.queryNodesOrThrow(t.id);
     return countSlots(claimedSlotsOf(node(now, ({ id }) => id === to.id))) - countSlots(claimedSlotsOf(to));
   };
   return { t, from, to, slots, move, moved };
@@ -183,7 +183,7 @@ testRows<[Server, MigrationMethod]>([
   const isClean = { outcome: 'done', method, slotsMoved: 50, remarks: [] };
 
   await debug(fixture, t, from, ['SET-ACTIVE-EXPIRE', '0']);
-  await source.batch(keysOf(expiring ?? []).map((key) => ['PEXPIRE', key, '1']));
+  await source.runAllSettled(keysOf(expiring ?? []).map((key) => ['PEXPIRE', key, '1']));
   await sleep(5);
   expect(await move(method, expiring)).toMatchObject(isClean);
 
@@ -193,7 +193,7 @@ testRows<[Server, MigrationMethod]>([
       for (const key of keysOf(some)) {
         if (!isMoving) return;
         for (const connection of [source, target])
-          await connection.batch([[i === 0 ? 'GETDEL' : 'DEL', key]]);
+          await connection.runAllSettled([[i === 0 ? 'GETDEL' : 'DEL', key]]);
         await sleep(5);
       }
     };
@@ -227,7 +227,7 @@ test('keys with the latest possible expiry arrive', { tags: ['release'] }, async
   const expire =
     "for i = 1, 3 do redis.call('PEXPIREAT', '{' .. KEYS[1] .. '}:' .. i, '9223372036854775807') end";
   const source = await fixture.monitor.connectionTo(from.id);
-  await source.batch(slots.map((slot) => ['EVAL', expire, '1', tags()[slot] ?? '']));
+  await source.runAllSettled(slots.map((slot) => ['EVAL', expire, '1', tags()[slot] ?? '']));
   await move();
   expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
 });

@@ -68,12 +68,12 @@ testRows(ATOMIC_ROWS)(
     );
     await seen(migrations, t.id, () => true);
     migrations.pause(t.id);
-    const held = await seen(migrations, t.id, (p) => p.state === 'paused' && p.current.length === 0);
+    const held = await seen(migrations, t.id, (p) => p.state === 'paused' && p.currentMoves.length === 0);
     expect(held.slotsDone).toBe(0);
     migrations.continue(t.id);
     // The servers may be done before anybody has looked.
     await Promise.race([
-      seen(migrations, t.id, (p) => p.state === 'running' && p.current.length > 0),
+      seen(migrations, t.id, (p) => p.state === 'running' && p.currentMoves.length > 0),
       moving,
     ]);
     migrations.cancel(t.id);
@@ -96,7 +96,7 @@ testRows(ATOMIC_ROWS)(
         [moveOf(from, to, left)],
         {},
       );
-      await Promise.race([seen(migrations, t.id, (p) => p.current.length > 0), again]);
+      await Promise.race([seen(migrations, t.id, (p) => p.currentMoves.length > 0), again]);
       await new Promise((r) => setTimeout(r, ms));
       migrations.cancel(t.id);
       const moved = (await again).slotsMoved;
@@ -213,6 +213,6 @@ test('if a server refuses an atomic migration, slots move key by key, and a rema
 
 /** How many of some slots a node owns. */
 function ownedBy(topology: string, id: string, slots: readonly number[]): number {
-  const { owner } = slotOwners(fixture.get(topology));
+  const { ownerIdBySlot: owner } = slotOwners(fixture.get(topology));
   return slots.filter((slot) => owner[slot] === id).length;
 }

@@ -67,7 +67,7 @@ onEveryServer('redis:7.0', (image) => {
     const [bigSlot = 0] = slots.slice(1);
     await fixture.run(from, 'SET', keyIn(bigSlot, 'big'), 'x'.repeat(BIG));
     await fixture.run(from, 'SET', keyIn(bigSlot, 'volatile'), 'soon', 'PX', '600000');
-    await (await fixture.monitor.connectionTo(from.id)).batchBytes([['SET', binary, 'bytes']]);
+    await (await fixture.monitor.connectionTo(from.id)).runAllSettledAsBytes([['SET', binary, 'bytes']]);
     const result = await move(slots.slice(1));
     expect(result).toMatchObject({ outcome: 'done', slotsMoved: 39, keysMoved: 39 * KEYS + 3 });
     expect(result.remarks.map((r) => render(r)).join('\n')).toContain(keyIn(bigSlot, 'big'));
@@ -75,7 +75,7 @@ onEveryServer('redis:7.0', (image) => {
     expect(await fixture.run(to, 'STRLEN', keyIn(bigSlot, 'big'))).toBe(BIG);
     const ttl = Number(await fixture.run(to, 'PTTL', keyIn(bigSlot, 'volatile')));
     expect(ttl).toBeGreaterThan(500_000);
-    const [bytes] = await (await fixture.monitor.connectionTo(to.id)).batchBytes([['GET', binary]]);
+    const [bytes] = await (await fixture.monitor.connectionTo(to.id)).runAllSettledAsBytes([['GET', binary]]);
     expect(String(bytes)).toBe('bytes');
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
     await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);

@@ -12,8 +12,8 @@ test('the estimate gives the size of the keys, not a share of all that the serve
   const server = await fixture.monitor.connectionTo(from.id);
   // All are measured, then a sample. The tag {b} is in slot 3300.
   for (const count of [28, 5000]) {
-    await server.batch(Array.from({ length: count }, (_, i) => ['SET', `{b}${i}`, 'x'.repeat(100)]));
-    await fixture.monitor.query(topology.id);
+    await server.runAllSettled(Array.from({ length: count }, (_, i) => ['SET', `{b}${i}`, 'x'.repeat(100)]));
+    await fixture.monitor.queryNodesOrThrow(topology.id);
     const moves = [moveOf(from, to, firstSlots(from, 4000))];
     const { keys, bytes } = await estimateMigration(fixture.monitor, topology.id, moves);
     expect(keys).toBe(count);

@@ -13,9 +13,9 @@ export async function debug(
 ): Promise<void> {
   const nodes = new MigrationNodePool(fixture.monitor, t);
   try {
-    const { localConnection, controlConnection } = nodes.of(at.id);
+    const { localConnection, controlConnection } = nodes.nodeById(at.id);
     const batch = commands.map((words) => ['DEBUG', ...words]);
-    for (const reply of await (localConnection ?? controlConnection).batch(batch, 30_000))
+    for (const reply of await (localConnection ?? controlConnection).runAllSettled(batch, 30_000))
       if (reply instanceof Error) throw reply;
   } finally {
     nodes.close();
@@ -30,9 +30,9 @@ export function around(
   pattern: { test(command: string): boolean },
   fault: (send: () => Promise<void>) => Promise<void>,
 ): void {
-  const { batch } = NodeConnection.prototype;
+  const { runAllSettled: batch } = NodeConnection.prototype;
   let hasFired = false;
-  const spy = vi.spyOn(NodeConnection.prototype, 'batch').mockImplementation(async function (
+  const spy = vi.spyOn(NodeConnection.prototype, 'runAllSettled').mockImplementation(async function (
     this: NodeConnection,
     commands,
     timeoutMs,

@@ -18,7 +18,7 @@ afterAll(() => fixture.dispose());
 const SLOT = keySlot('b');
 
 const now = ({ id }: TopologySnapshot): Promise<TopologySnapshot> =>
-  fixture.monitor.query(id, { relist: true, retry: true });
+  fixture.monitor.queryNodesOrThrow(id, { relist: true, retry: true });
 
 async function cluster(image: string): Promise<TopologySnapshot> {
   const t = await fixture.create(await fixture.spec('cluster', image, { replicasPerMaster: 0 }));

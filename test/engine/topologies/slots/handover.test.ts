@@ -41,12 +41,14 @@ async function withOneSlot(image: Server, changes: Partial<Spec>) {
     const routes = fixture.monitor.targetTo(from.id);
     if (!routes) throw new Error('no source');
     const client = new NodeConnection(routes);
-    const [reply] = await client.batch([['SET', `${tag}:late`, 'v']], 60_000).finally(() => client.close());
+    const [reply] = await client
+      .runAllSettled([['SET', `${tag}:late`, 'v']], 60_000)
+      .finally(() => client.close());
     return reply === 'OK';
   };
   const keysOfOwner = async () => {
-    const now = await fixture.monitor.query(t.id);
-    const owner = node(now, ({ id }) => id === slotOwners(now).owner[SLOT]);
+    const now = await fixture.monitor.queryNodesOrThrow(t.id);
+    const owner = node(now, ({ id }) => id === slotOwners(now).ownerIdBySlot[SLOT]);
     return fixture.run(owner, 'CLUSTER', 'COUNTKEYSINSLOT', `${SLOT}`);
   };
   return { t, from, to, migrations, move, write, keysOfOwner };
@@ -147,7 +149,7 @@ test('a write during an atomic migration does not end up in another database', a
     (
       await (
         await fixture.monitor.connectionTo(at.id)
-      ).batch([['SELECT', '1'], ...commands, ['DBSIZE'], ['SELECT', '0']])
+      ).runAllSettled([['SELECT', '1'], ...commands, ['DBSIZE'], ['SELECT', '0']])
     ).at(-2);
   const [key = ''] = (await fixture.run(from, 'CLUSTER', 'GETKEYSINSLOT', `${SLOT}`, '1')) as string[];
   expect(await keysInOne(from, ['SET', key, 'v'])).toBe(1);

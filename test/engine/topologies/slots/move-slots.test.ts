@@ -59,7 +59,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
     const now = fixture.get(t.id);
     expect(await client.lost(fixture.monitor, now)).toBe(0);
-    const { owner, disputed } = slotOwners(now);
+    const { ownerIdBySlot: owner, disputedSlots: disputed } = slotOwners(now);
     expect(new Set([...ofA, ...ofB].map((slot) => owner[slot]))).toEqual(new Set([c.id]));
     expect(disputed).toEqual([]);
 
@@ -87,7 +87,7 @@ async function brakes(id: string): Promise<void> {
   );
   await seen(migrations, id, (p) => p.slotsDone > 100);
   migrations.pause(id);
-  const held = await seen(migrations, id, (p) => p.state === 'paused' && p.current.length === 0);
+  const held = await seen(migrations, id, (p) => p.state === 'paused' && p.currentMoves.length === 0);
   await new Promise((r) => setTimeout(r, 600));
   expect(migrations.progressOf(id)?.slotsDone).toBe(held.slotsDone);
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
@@ -98,7 +98,7 @@ async function brakes(id: string): Promise<void> {
   expect(result.outcome).toBe('cancelled');
   expect(result.slotsMoved).toBeLessThan(3000);
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
-  const { owner } = slotOwners(fixture.get(id));
+  const { ownerIdBySlot: owner } = slotOwners(fixture.get(id));
   expect(slots.filter((slot) => owner[slot] === to.id)).toHaveLength(result.slotsMoved);
   expect(states).toContain('cancelling');
 }
@@ -110,7 +110,11 @@ test('keys in numbered databases are not left behind: the move is refused, or wh
   const [slot = 0] = firstSlots(from, 1);
   const tag = await fillSlot(fixture, from, slot, 10);
   const inOne = async (at: typeof from, ...command: string[]) =>
-    (await (await fixture.monitor.connectionTo(at.id)).batch([['SELECT', '1'], command, ['SELECT', '0']]))[1];
+    (
+      await (
+        await fixture.monitor.connectionTo(at.id)
+      ).runAllSettled([['SELECT', '1'], command, ['SELECT', '0']])
+    )[1];
   expect(await inOne(from, 'SET', `${tag}:one`, 'v')).toBe('OK');
   const moves = [moveOf(from, to, [slot])];
   const move = (method?: 'keyByKey') =>

@@ -42,7 +42,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
     const counts = () =>
       Promise.all([from, to].map((at) => fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)));
     const leaveRoom = async (bytes: number, at = to) => {
-      const { used } = await readServerMemory(await fixture.monitor.connectionTo(at.id));
+      const { usedBytes: used } = await readServerMemory(await fixture.monitor.connectionTo(at.id));
       await fixture.run(
         at,
         'CONFIG',
@@ -98,7 +98,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
     test('goes by the size of the keys in a slot, in any database, not by their number', async () => {
       const connection = await fixture.monitor.connectionTo(from.id);
       const write = (value: string) =>
-        connection.batch([
+        connection.runAllSettled([
           ['SELECT', image.startsWith('valkey') ? '1' : '0'],
           ['SET', `{${tags()[slot + 1]}}`, value],
           ['SELECT', '0'],

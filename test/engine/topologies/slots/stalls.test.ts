@@ -4,7 +4,7 @@ import { TOPOLOGY_LAB_CLIENT_NAME } from '../../../../src/core/model/parse/clien
 import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { ConnectionLost, NoReply } from '../../../../src/core/redis/reply';
+import { ConnectionLostError, NoReplyError } from '../../../../src/core/redis/reply';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { SteadyClient } from '../../../bench/reshard/steady-client';
 import { work } from '../../../fixtures/fixture';
@@ -42,7 +42,7 @@ async function hangUp({ id }: NodeSnapshot): Promise<void> {
     .split('\n')
     .filter((line) => line.includes(` name=${TOPOLOGY_LAB_CLIENT_NAME} `));
   const kills = own.map((line) => ['CLIENT', 'KILL', 'ID', /^id=(\d+)/.exec(line)?.[1] ?? '']);
-  await other.batch(kills, 30_000).finally(() => other.close());
+  await other.runAllSettled(kills, 30_000).finally(() => other.close());
 }
 
 testRows<[Server, MigrationMethod, RegExp]>([
@@ -66,7 +66,7 @@ testRows<[Server, MigrationMethod, RegExp]>([
         await Promise.all([hangUp(from), hangUp(to)]);
       })();
       // No real drop can be timed to fall between a command and its reply.
-      throw new ConnectionLost('connection lost');
+      throw new ConnectionLostError('connection lost');
     });
     const [moved] = await Promise.allSettled([move()]);
     await faults;
@@ -83,8 +83,8 @@ test('a source gets few MIGRATE calls at a time, a lost call is repeated, and ou
   const { t, move } = await prepare('redis:8.0', 'keyByKey');
   const DELAY_MS = 5000;
   const calls = { made: 0, waiting: 0, most: 0 };
-  const { batchBytes } = NodeConnection.prototype;
-  const spy = vi.spyOn(NodeConnection.prototype, 'batchBytes').mockImplementation(async function (
+  const { runAllSettledAsBytes: batchBytes } = NodeConnection.prototype;
+  const spy = vi.spyOn(NodeConnection.prototype, 'runAllSettledAsBytes').mockImplementation(async function (
     this: NodeConnection,
     commands,
     timeoutMs,
@@ -95,7 +95,7 @@ test('a source gets few MIGRATE calls at a time, a lost call is repeated, and ou
     calls.most = Math.max(calls.most, calls.waiting);
     const replies = await batchBytes.call(this, commands, timeoutMs);
     calls.waiting -= count;
-    if (number === 20) throw new ConnectionLost('connection lost');
+    if (number === 20) throw new ConnectionLostError('connection lost');
     if (number === 40) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, DELAY_MS);
     return replies;
   });
@@ -111,6 +111,6 @@ test('a source gets few MIGRATE calls at a time, a lost call is repeated, and ou
   // A question that is given up leaves the other commands on its connection alone.
   const connection = await fixture.monitor.connectionTo(master(t, 2).id);
   const patient = connection.run(['WAIT', '9', '2000'], 30_000);
-  await expect(connection.run(['INFO'], 200)).rejects.toThrow(NoReply);
+  await expect(connection.run(['INFO'], 200)).rejects.toThrow(NoReplyError);
   expect(await patient).toBe(1);
 }, 300_000);

@@ -55,13 +55,16 @@ async function finishOrRepair(id: string, image: string): Promise<void> {
 const inSync = (id: string) =>
   fixture.see(id, 'all replicas are in sync', 30_000, ({ nodes }) =>
     nodes.every(
-      ({ answer }) =>
-        answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.link === 'up'),
+      ({ pollResult }) =>
+        pollResult.kind === 'data' &&
+        (pollResult.replication.role === 'master' || pollResult.replication.linkStatus === 'up'),
     ),
   );
 
 const withOpenSlots = ({ nodes }: TopologySnapshot) =>
-  nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
+  nodes
+    .filter(({ pollResult }) => pollResult.kind === 'data' && pollResult.cluster?.open.length)
+    .map((n) => n.name);
 
 onEveryServer('redis:8.0', (image) => {
   test('open slots are seen, and finished or given back, whatever state they were left in', async () => {
@@ -85,7 +88,7 @@ onEveryServer('redis:8.0', (image) => {
       // The source may hear by itself, a moment later, that the target owns a slot.
       expect(result.slotsMoved).toBeGreaterThanOrEqual(4);
       expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-      const { owner } = slotOwners(fixture.get(t.id));
+      const { ownerIdBySlot: owner } = slotOwners(fixture.get(t.id));
       expect(slots.map((slot) => owner[slot])).toEqual(owners.map((n) => n.id));
     }
     await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
@@ -150,17 +153,17 @@ onEveryServer('redis:8.0', (image) => {
     // the target is back.
     const works = await fixture
       .see(t.id, 'the others work', 10_000, ({ nodes }) =>
-        nodes.every(({ answer }) => answer.kind !== 'data' || answer.cluster?.state === 'ok'),
+        nodes.every(({ pollResult }) => pollResult.kind !== 'data' || pollResult.cluster?.state === 'ok'),
       )
       .catch(() => false);
     for (const step of works ? [finish, startTarget] : [startTarget, finish]) await step();
     // The one that was killed comes back as a master until it hears what happened, and remains one for such slots.
     await fixture.see(t.id, 'all nodes see the cluster work', 30_000, (s) => {
-      const owners = new Set(slotOwners(s).owner);
+      const owners = new Set(slotOwners(s).ownerIdBySlot);
       return s.nodes.every(
         (n) =>
-          n.answer.kind === 'data' &&
-          n.answer.cluster?.state === 'ok' &&
+          n.pollResult.kind === 'data' &&
+          n.pollResult.cluster?.state === 'ok' &&
           owners.has(n.id) === (observedRole(n) === 'master'),
       );
     });
@@ -187,7 +190,7 @@ onEveryServer('redis:8.0', (image) => {
       (now) => {
         const offsets = now.nodes
           .filter(({ shard }) => shard === to.shard)
-          .map(({ answer }) => answer.kind === 'data' && answer.replication.offset);
+          .map(({ pollResult }) => pollResult.kind === 'data' && pollResult.replication.offset);
         return new Set(offsets).size === 1 && !firstSlots(master(now, 0), 5).includes(Number(given));
       },
     );
@@ -196,7 +199,7 @@ onEveryServer('redis:8.0', (image) => {
     await fixture.run(heir, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
     await startNodes({ monitor: fixture.monitor, operation: work() }, [to.id]);
     await fixture.see(t.id, 'all nodes see the cluster work', 30_000, ({ nodes }) =>
-      nodes.every(({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'ok'),
+      nodes.every(({ pollResult }) => pollResult.kind === 'data' && pollResult.cluster?.state === 'ok'),
     );
     await finishOrRepair(t.id, image);
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
@@ -249,6 +252,6 @@ test('a slot is finished on a target that only starts to respond while the other
     slotsMoved: 1,
   });
   expect(withOpenSlots(fixture.get(t.id))).toEqual([]);
-  expect(slotOwners(fixture.get(t.id)).owner[slot]).toBe(to.id);
+  expect(slotOwners(fixture.get(t.id)).ownerIdBySlot[slot]).toBe(to.id);
   await removeTopology({ monitor: fixture.monitor, operation: work() }, t.id);
 });

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { requireTopologyExists } from '../../../../src/core/model/failure';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 import { withReadableConnection } from '../../../../src/topologies/compare-data/compare-contents';
 import {
   changeSettingsTemporarily,
@@ -12,12 +12,14 @@ import { testLog } from '../../../lab/test-log';
 /** Begins a temporary change of a node, prints a line, and waits until the test kills it. */
 async function main(): Promise<void> {
   const [, , topologyId = '', nodeId, change] = process.argv;
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   await monitor.refresh();
-  const node = requireTopologyExists((await monitor.query(topologyId)).nodes.find(({ id }) => id === nodeId));
+  const node = requireTopologyExists(
+    (await monitor.queryNodesOrThrow(topologyId)).nodes.find(({ id }) => id === nodeId),
+  );
   const wait = (): Promise<never> => {
     process.stdout.write('changed\n');
     return new Promise(() => setInterval(() => {}, 1000));

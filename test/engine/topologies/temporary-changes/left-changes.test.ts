@@ -20,7 +20,7 @@ import { requireContainer } from '../../../../src/core/model/topology';
 import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
 import { LABEL } from '../../../../src/core/stored/labels';
 import { beginLockoutCommands, createRestoreLoaderUser } from '../../../../src/topologies/lockout/lockout';
-import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
+import { undoAllLeftoverChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { cli, start, succeed } from '../../../fixtures/command-line';
 import { node } from '../../../fixtures/fixture';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
@@ -103,7 +103,7 @@ test('settings stay while their process lives; afterwards, a window sets back th
 
   await fixture.see(t.id, 'the changes are left', 20_000, (now) => now.temporaryChanges === 'left');
   const said: string[] = [];
-  await undoAllLeftChanges({
+  await undoAllLeftoverChanges({
     locks: new TopologyLocks(() => 'a window'),
     monitor: fixture.monitor,
     notify: (what) => void said.push(render(what)),
@@ -137,7 +137,7 @@ describe('a node that was killed by a process that was killed too', () => {
     // As `docker container prune` does.
     await removeUnstartedHelpersOfVolume(await fixture.engine(), note?.volume ?? '');
     await succeed('start', t.name);
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     expect(await setting(server, 'timeout')).toBe('70');
     expect(await setting(server, 'masterauth')).toBe('top-secret');
     expect(await run(server, 'ACL LIST')).toContainEqual(
@@ -149,7 +149,7 @@ describe('a node that was killed by a process that was killed too', () => {
   test('keeps what the user has set since starting it with Docker, and “status” names what may be missing', async () => {
     const { t, server } = await killedWithSettings();
     await startContainer(await fixture.engine(), requireContainer(server).id);
-    await fixture.monitor.relist();
+    await fixture.monitor.relistTopologies();
     await expect.poll(() => run(server, 'CONFIG SET timeout 5'), { timeout: 20_000 }).toBe('OK');
     expect(await status(t)).toMatch(
       /has them again: user shop\..*were not set back.*notify-keyspace-events/s,

@@ -79,7 +79,7 @@ test('expiring certificates and those for other addresses are reported and renew
     expect(certificate.checkIP(nodes[i]?.container?.ip ?? '')).toBeDefined();
   }
   // The data nodes have not been restarted, and the link between them holds.
-  expect((await fixture.monitor.queryNodes(id))?.nodes.map((n) => n.answer.kind)).toEqual([
+  expect((await fixture.monitor.queryNodes(id))?.nodes.map((n) => n.pollResult.kind)).toEqual([
     'data',
     'data',
     'sentinel',

@@ -50,7 +50,7 @@ onServers('valkey/valkey:9.1', (image) => {
   test('a TLS cluster can be created, failed over, resharded, shrunk and grown, and refuses clients without TLS', async () => {
     const spec = await fixture.spec('cluster', image, { auth: 'password', tls: true });
     const t = await fixture.create(spec, { password });
-    expect(t.nodes.map((n) => n.answer.kind)).toEqual(Array(6).fill('data'));
+    expect(t.nodes.map((n) => n.pollResult.kind)).toEqual(Array(6).fill('data'));
     await entrance(
       t,
       node(t, (n) => n.index === 0),
@@ -90,7 +90,7 @@ onServers('valkey/valkey:9.1', (image) => {
       { monitor: fixture.monitor, operation: work() },
       await prepareNodeAddition(fixture.monitor, t.id, {
         kind: 'replica',
-        of: node(fixture.get(t.id), (n) => n.index === 1).id,
+        masterId: node(fixture.get(t.id), (n) => n.index === 1).id,
       }),
     );
     expect((await demand(t.id)).nodes.length).toBe(6);
@@ -131,9 +131,9 @@ onServers('valkey/valkey:9.1', (image) => {
     expect(watched.shape).toBe('sentinel');
     await entrance(
       watched,
-      node(watched, (n) => n.intended === 'sentinel'),
+      node(watched, (n) => n.intendedRole === 'sentinel'),
     );
-    for (const s of watched.nodes.filter((n) => n.intended === 'sentinel')) {
+    for (const s of watched.nodes.filter((n) => n.intendedRole === 'sentinel')) {
       await fixture.run(s, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '1000');
       await fixture.run(s, 'SENTINEL', 'SET', t.name, 'failover-timeout', String(FAILOVER_TIMEOUT_MS));
     }
@@ -162,14 +162,14 @@ async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> 
   const target = fixture.monitor.targetTo(door.id);
   if (!target) throw new Error('no way to it');
   for (const identity of [
-    { authority: stranger.certificate, name: requireContainer(door).name },
-    { authority: (await fixture.monitor.credentials.caCertificateOf(t.id)) ?? '', name: 'somebody-else' },
+    { caCertificate: stranger.certificate, name: requireContainer(door).name },
+    { caCertificate: (await fixture.monitor.credentials.caCertificateOf(t.id)) ?? '', name: 'somebody-else' },
   ]) {
-    const connection = new NodeConnection({ ...target, tls: async () => identity });
+    const connection = new NodeConnection({ ...target, readTlsIdentity: async () => identity });
     await expect(connection.run(['PING'])).rejects.toThrow(/TLS: .*(certificate|altnames)/);
     connection.close();
   }
-  const inside = new NodeConnection({ ...target, published: undefined, address: undefined });
+  const inside = new NodeConnection({ ...target, publishedAddress: undefined, containerAddress: undefined });
   expect(await inside.run(['PING'])).toBe('PONG');
   inside.close();
 
@@ -198,7 +198,7 @@ test('another window connects with a topology’s CA certificate, and a topology
   const other = new Fixture();
   try {
     await other.monitor.refresh();
-    expect(other.get(t.id).nodes.map((n) => n.answer.kind)).toEqual(['data', 'data', 'data']);
+    expect(other.get(t.id).nodes.map((n) => n.pollResult.kind)).toEqual(['data', 'data', 'data']);
   } finally {
     await other.dispose();
   }

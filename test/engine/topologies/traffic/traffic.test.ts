@@ -55,7 +55,7 @@ const topology = () => fixture.get(id);
 const isMaster = (one: NodeSnapshot) => observedRole(one) === 'master';
 const master = () => node(topology(), isMaster);
 const servers = (): ServerFacts[] =>
-  topology().nodes.flatMap(({ answer }) => ('server' in answer ? answer.server : []));
+  topology().nodes.flatMap(({ pollResult }) => ('server' in pollResult ? pollResult.server : []));
 const total = (field: 'connectedClients' | 'opsPerSecond') =>
   servers().reduce((sum, one) => sum + one[field], 0);
 const begin = (traffic = DEFAULT_TRAFFIC) => proposeTraffic(app, topology(), traffic).run(work());
@@ -75,7 +75,7 @@ async function goesOn({ counts }: RunningTraffic): Promise<void> {
 async function nextRound(): Promise<void> {
   const after = Date.now() + 500;
   await fixture.see(id, 'new answers', WAIT.timeout, ({ nodes }) =>
-    nodes.every(({ answer }) => 'at' in answer && answer.at > after),
+    nodes.every(({ pollResult }) => 'at' in pollResult && pollResult.at > after),
   );
 }
 
@@ -120,7 +120,7 @@ describe('replication', () => {
     await expect.poll(() => Math.abs(total('opsPerSecond') - 200), WAIT).toBeLessThan(20);
     expect(total('connectedClients')).toBe(0);
     expect(await stopTrafficAndRemoveKeys(app, topology())).toBe(1000);
-    expect(await running.ended).toMatchObject({ reason: 'stopped' });
+    expect(await running.whenEnded).toMatchObject({ reason: 'stopped' });
     expect((await keys()).sort()).toEqual(own);
   });
 
@@ -172,8 +172,8 @@ describe('replication', () => {
     expect(
       await restoreBackup({ monitor: fixture.monitor, operation: { ...work(), assertLockHeld } }, backup, id),
     ).toEqual({
-      keys: 1000,
-      expired: 0,
+      keyCount: 1000,
+      expiredCount: 0,
     });
     expect(assertLockHeld).toHaveBeenCalled();
     expect(await resultOf(sender)).toMatchObject({ reason: 'restore' });
@@ -195,9 +195,9 @@ describe('replication', () => {
     );
     const running = await begin();
     let own = 0;
-    while ((await memory()).used < limit * 0.92)
+    while ((await memory()).usedBytes < limit * 0.92)
       await fixture.run(master(), 'SETRANGE', `mine:${own++}`, '100000', 'x');
-    expect(await running.ended).toMatchObject({ reason: 'memory', removedKeys: 1000 });
+    expect(await running.whenEnded).toMatchObject({ reason: 'memory', removedKeys: 1000 });
     await expect(begin()).rejects.toThrow('of its maxmemory of 16.0 MB');
     expect(await keys()).toHaveLength(own);
     expect((await memory()).evictedKeys).toBe(0);
@@ -223,18 +223,20 @@ describe('Sentinel with TLS and users', () => {
       await expect.poll(() => [total('connectedClients'), total('opsPerSecond')], WAIT).toEqual([1, 0]);
       await nextRound();
       // Adds up rate times interval, so that the speed of the machine does not matter.
-      const last = new Map(topology().nodes.map(({ id, answer }) => [id, 'at' in answer ? answer.at : 0]));
+      const last = new Map(
+        topology().nodes.map(({ id, pollResult }) => [id, 'at' in pollResult ? pollResult.at : 0]),
+      );
       let counted = 0;
       const unsubscribe = fixture.monitor.store.subscribe(() => {
-        for (const { id, answer } of topology().nodes) {
-          const ms = answer.kind === 'data' ? answer.at - (last.get(id) ?? 0) : 0;
-          if (answer.kind !== 'data' || ms < 500) continue;
-          counted += (answer.server.opsPerSecond * ms) / 1000;
-          last.set(id, answer.at);
+        for (const { id, pollResult } of topology().nodes) {
+          const ms = pollResult.kind === 'data' ? pollResult.at - (last.get(id) ?? 0) : 0;
+          if (pollResult.kind !== 'data' || ms < 500) continue;
+          counted += (pollResult.server.opsPerSecond * ms) / 1000;
+          last.set(id, pollResult.at);
         }
       });
       onTestFinished(unsubscribe);
-      await client.batch(Array.from({ length: 1000 }, () => line.split(' ')));
+      await client.runAllSettled(Array.from({ length: 1000 }, () => line.split(' ')));
       await nextRound();
       expect(counted).toBeCloseTo(1000, -2);
     },
@@ -247,20 +249,21 @@ describe('Sentinel with TLS and users', () => {
     await goesOn(running);
     await fixture.see(id, 'commands on the new master', WAIT.timeout, ({ nodes }) =>
       nodes.every(
-        ({ id, answer }) =>
-          answer.kind !== 'data' ||
-          answer.server.opsPerSecond > 100 === (id !== former && answer.replication.role === 'master'),
+        ({ id, pollResult }) =>
+          pollResult.kind !== 'data' ||
+          pollResult.server.opsPerSecond > 100 ===
+            (id !== former && pollResult.replication.role === 'master'),
       ),
     );
     await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
-    expect((await running.ended).reason).toMatch(/^topology/);
+    expect((await running.whenEnded).reason).toMatch(/^topology/);
   });
 });
 
 describe('cluster', () => {
   useTopology('cluster', 'redis:8.6');
   const slot = keySlot(HOT_KEY);
-  const hotMaster = () => node(topology(), (one) => one.id === slotOwners(topology()).owner[slot]);
+  const hotMaster = () => node(topology(), (one) => one.id === slotOwners(topology()).ownerIdBySlot[slot]);
   const otherMaster = () => node(topology(), (one) => isMaster(one) && one.id !== hotMaster().id);
 
   test(
@@ -273,7 +276,7 @@ describe('cluster', () => {
     const targetTo = fixture.monitor.targetTo.bind(fixture.monitor);
     const routes = vi.spyOn(fixture.monitor, 'targetTo').mockImplementation((nodeId) => {
       const target = targetTo(nodeId);
-      return target && { ...target, address: undefined, published: undefined };
+      return target && { ...target, containerAddress: undefined, publishedAddress: undefined };
     });
     onTestFinished(() => routes.mockRestore());
     const running = await begin({ rate: 400, hotKey: true });
@@ -281,8 +284,8 @@ describe('cluster', () => {
     await goesOn(running);
     await proposeFailover(app, topology(), { node: hotMaster().name }).run(work());
     await fixture.see(id, 'most commands on the new master of the hot key', WAIT.timeout, () => {
-      const { answer } = hotMaster();
-      return answer.kind === 'data' && answer.server.opsPerSecond > total('opsPerSecond') / 2;
+      const { pollResult } = hotMaster();
+      return pollResult.kind === 'data' && pollResult.server.opsPerSecond > total('opsPerSecond') / 2;
     });
     expect(await stopTrafficAndRemoveKeys(app, topology())).toBe(1000);
     expect(await keys()).toEqual([]);
@@ -320,7 +323,7 @@ describe('cluster', () => {
     tags: ['release'],
   }, async () => {
     const sender = await startElsewhere();
-    const senderShard = slotOwners(topology()).owner[keySlot(TRAFFIC_SENDER_ID_KEY)];
+    const senderShard = slotOwners(topology()).ownerIdBySlot[keySlot(TRAFFIC_SENDER_ID_KEY)];
     const refusing = node(topology(), (one) => isMaster(one) && one.id !== senderShard);
     await fixture.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '9');
     await expect(stopTrafficAndRemoveKeys(app, topology())).rejects.toThrow(

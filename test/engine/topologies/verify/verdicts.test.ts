@@ -26,7 +26,7 @@ async function onReplica(
   operation = work(),
 ): Promise<string[]> {
   await pollTopology(app.monitor, topology.id);
-  const replica = node(topology, ({ intended }) => intended === 'replica');
+  const replica = node(topology, ({ intendedRole: intended }) => intended === 'replica');
   return (await runNodeAction(app, action, [{ node: replica, topology }], operation)).map(({ what }) =>
     render(what),
   );
@@ -74,7 +74,7 @@ test('actions on a healthy node have no remarks, and a stop says if the server d
 
 test('Verify fails if a sentinel cannot log in to the master', async () => {
   const t = await create('sentinel', 'redis:8.0', { auth: 'password', replicas: 1 });
-  const sentinel = node(t, ({ intended }) => intended === 'sentinel');
+  const sentinel = node(t, ({ intendedRole: intended }) => intended === 'sentinel');
   await fixture.run(
     sentinel,
     'SENTINEL',
@@ -112,7 +112,11 @@ test('Verify fails if a node has just lost its network', { tags: ['docker'] }, a
 test('Verify fails if containers were removed, and says nothing about replicas that it did not see', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   const remove = (role: string) =>
-    execFileSync('docker', ['rm', '-f', requireContainer(node(t, ({ intended }) => intended === role)).id]);
+    execFileSync('docker', [
+      'rm',
+      '-f',
+      requireContainer(node(t, ({ intendedRole: intended }) => intended === role)).id,
+    ]);
   const outcomes = async () =>
     (await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id, false)).map(
       ({ outcome, what }) => `${outcome}: ${render(what)}`,

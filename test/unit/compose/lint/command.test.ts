@@ -176,10 +176,10 @@ describe('--format github', () => {
   });
 
   test('escapes text that the runner would read as a workflow command', () => {
-    expect(GITHUB_LINT_FORMAT.unreadable({ file: '5%:x', message: '%0A, a: b' })).toMatch(
+    expect(GITHUB_LINT_FORMAT.formatUnreadableFile({ file: '5%:x', message: '%0A, a: b' })).toMatch(
       /5%25%3Ax::5%25:x: error: %250A, a: b$/,
     );
-    expect(GITHUB_LINT_FORMAT.plain('a\n::error::b ##[error]c')).toBe('a ::error::b ## [error]c');
+    expect(GITHUB_LINT_FORMAT.formatPlainLine('a\n::error::b ##[error]c')).toBe('a ::error::b ## [error]c');
   });
 });
 

@@ -49,7 +49,7 @@ describe('a fix from the files, for a project that runs', () => {
     const next = nextStart({ 'compose.yaml': saved }, nodes);
     const fix = linterOf(typed).planFix('all').fix;
     if (!fix) throw new Error('there is no fix');
-    return new RunningComposeProject('t', { next, findings: [] }).allowsFix(fix);
+    return new RunningComposeProject('t', { prediction: next, findings: [] }).allowsFix(fix);
   };
 
   test('is offered if the patch has it too, also on unsaved text', () => {
@@ -66,7 +66,9 @@ describe('a fix from the files, for a project that runs', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
     const changed = { ...next, obstacle: text('changed') };
     const fix = linterOf(LOST).planFix('all').fix;
-    expect(fix && new RunningComposeProject('t', { next: changed, findings: [] }).allowsFix(fix)).toBe(false);
+    expect(fix && new RunningComposeProject('t', { prediction: changed, findings: [] }).allowsFix(fix)).toBe(
+      false,
+    );
   });
 
   test('is withheld if the servers have another master than the files', () => {
@@ -81,7 +83,8 @@ describe('a fix from the files, for a project that runs', () => {
   test('says why it is withheld', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
     const fix = linterOf(LOST).planFix('all').fix;
-    const why = fix && new RunningComposeProject('t', { next, findings: [] }).whyFixIsRefused(fix);
+    const why =
+      fix && new RunningComposeProject('t', { prediction: next, findings: [] }).whyFixIsRefused(fix);
     expect(why && render(why)).toMatch(/not fixed.*containers.*data of its own/);
   });
 
@@ -110,7 +113,9 @@ describe('a fix from the files, for a project that runs', () => {
     const fix = linterOf(files, { ignore: ['hostname-lookup'] }).planFix('all').fix;
     expect(next.patch?.diff).toMatch(/^\+.*replicaof \d/m);
     expect(fix?.diff).toContain('replicaof master');
-    expect(fix && new RunningComposeProject('t', { next, findings: [] }).allowsFix(fix)).toBe(true);
+    expect(fix && new RunningComposeProject('t', { prediction: next, findings: [] }).allowsFix(fix)).toBe(
+      true,
+    );
   });
 
   test('is explained by the patch’s edits', () => {

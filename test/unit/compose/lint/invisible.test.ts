@@ -94,10 +94,10 @@ describe.each([
     const linter = linterOf(files);
     const [problem] = linter.result.problems.filter(({ rule }) => rule === 'invisible-character');
     if (!problem) throw new Error(`not reported, but: ${found(files)}`);
-    const { file, line, column } = problem.place;
-    expect([problem.severity, render(problem.what)]).toEqual(['error', expect.stringContaining(name)]);
+    const { file, line, column } = problem.position;
+    expect([problem.severity, render(problem.message)]).toEqual(['error', expect.stringContaining(name)]);
     expect(files[file.slice('/p/'.length)]?.split('\n')[line - 1]?.[column - 1]).toBe(char);
-    expect(linter.planFix(problem).fix?.fixed).toContain(problem);
+    expect(linter.planFix(problem).fix?.fixedProblems).toContain(problem);
     expect(linter.planFix('safe').fix).toBeUndefined();
     expect(fixed(files)).toEqual(fixed(meant));
   });

@@ -8,8 +8,8 @@ const TWO_FAULTS = compose({ master: server('--requirepass s3cret-word'), replic
 
 test('a problem has its place, a sentence and its cure', () => {
   const [problem] = linterOf(compose({ master: '', replica: LOST })).result.problems;
-  expect(problem?.place).toEqual({ file: '/p/compose.yaml', line: 6, column: 29, endColumn: 53 });
-  expect([problem?.what ?? [], problem?.cure ?? []].flat(2).map((one) => render(one))).toEqual([
+  expect(problem?.position).toEqual({ file: '/p/compose.yaml', line: 6, column: 29, endColumn: 53 });
+  expect([problem?.message ?? [], problem?.fixInstructions ?? []].flat(2).map((one) => render(one))).toEqual([
     'replica would look for the master at 127.0.0.1:6379, which does not lead to the service master',
     'replica: in compose.yaml:6, change “--replicaof 127.0.0.1 6379” to “--replicaof master 6379”',
     expect.stringContaining('loses the keys that only it has'),
@@ -18,7 +18,7 @@ test('a problem has its place, a sentence and its cure', () => {
 
 test.each(['\r\n', '\r'])('lines that end in %j are counted', (end) => {
   const [problem] = linterOf(compose({ master: '', replica: LOST }).replaceAll('\n', end)).result.problems;
-  expect(problem?.place).toMatchObject({ line: 6, column: 29 });
+  expect(problem?.position).toMatchObject({ line: 6, column: 29 });
 });
 
 test('each problem has a fix of its own, which names the change', () => {
@@ -26,7 +26,12 @@ test('each problem has a fix of its own, which names the change', () => {
   const fixes = linter.result.problems.map((one) => linter.planFix(one).fix);
   expect(
     fixes.map(
-      (fix) => fix && [render(fix.title), fix.fixed.length, fix.result.problems.map(({ rule }) => rule)],
+      (fix) =>
+        fix && [
+          render(fix.title),
+          fix.fixedProblems.length,
+          fix.resultAfterFix.problems.map(({ rule }) => rule),
+        ],
     ),
   ).toEqual([
     ['Set “replicaof master 6379”', 1, ['masterauth']],
@@ -36,7 +41,7 @@ test('each problem has a fix of its own, which names the change', () => {
 
 test('no result and no diff shows a password, also where it stands for a host', () => {
   const linter = linterOf(TWO_FAULTS.replace('127.0.0.1', 's3cret-word'));
-  const { files, ...fix } = linter.planFix('all').fix ?? {};
+  const { patchedFiles: files, ...fix } = linter.planFix('all').fix ?? {};
   expect(files?.[0]?.after).toContain('--masterauth s3cret-word');
   expect(JSON.stringify([linter.result, fix])).not.toContain('s3cret-word');
 });
@@ -49,7 +54,7 @@ test('a fix gives its reason also for an edit that only another one has shown to
   expect(
     linterOf(files)
       .planFix('all')
-      .fix?.fixed.map(({ rule }) => rule),
+      .fix?.fixedProblems.map(({ rule }) => rule),
   ).toEqual(['missing-file', 'master-address']);
 });
 
@@ -84,7 +89,7 @@ describe('a problem is accepted', () => {
     ['but not by the name of another rule', `# topology-lab-ignore bind\n${files}`, ['a', 'b']],
   ])('by a comment %s', (_, commented, left) => {
     expect(found(commented)).toEqual(left.map((name) => `error master-address ${name}`));
-    expect(linterOf(commented).result.ignored).toBe(2 - left.length);
+    expect(linterOf(commented).result.ignoredCount).toBe(2 - left.length);
     expect(fixed(commented)['compose.yaml']?.split('--replicaof master')).toHaveLength(left.length + 1);
   });
 
@@ -104,6 +109,6 @@ test('a problem keeps its id when its sentence changes', () => {
   const [first, second] = ['localhost', '127.0.0.1'].map(
     (host) => linterOf(compose({ a: '', b: server(`--replicaof ${host} 6379`) })).result.problems[0],
   );
-  expect(first?.what).not.toEqual(second?.what);
+  expect(first?.message).not.toEqual(second?.message);
   expect([first?.id, second?.id]).toEqual(Array(2).fill('master-address p b replicaof'));
 });

@@ -45,9 +45,9 @@ interface Servers extends Options {
 const WITHOUT_SLOTS: Running = { role: 'cluster', slotsAssigned: 0, keys: 0 };
 
 const MODULES = {
-  from: ['/usr/local/lib/redis/modules'],
+  modulePaths: ['/usr/local/lib/redis/modules'],
   configFile: '/redis.conf',
-  ended: undefined,
+  exitMessage: undefined,
   lines: ['loadmodule /usr/local/lib/redis/modules/rejson.so'],
 };
 
@@ -58,7 +58,7 @@ const SERVERS: Record<string, Servers> = {
     cured: { a: 'cluster', b: 'cluster', c: 'cluster' },
   },
   'duplicate-module': {
-    nodes: { master: 'master', replica: { role: 'stopped', evidence: { modules: MODULES } } },
+    nodes: { master: 'master', replica: { role: 'stopped', evidence: { duplicateModules: MODULES } } },
   },
   'open-port': { nodes: { master: 'master', replica: 'replica' }, repaired: [{ rule: 'demoted-master' }] },
   'runtime-change': {
@@ -79,7 +79,7 @@ describe.each(SECTIONS.filter(({ rule }) => !SERVERS[rule]))('$rule', ({ rule, k
   test('the wrong example has the problem, and the kind of fix that the page names', () => {
     const linter = linterOf(filesOf(diff, '-'));
     const isFixedBy = (scope: 'safe' | 'all') =>
-      linter.planFix(scope).fix?.fixed.some((one) => one.rule === rule);
+      linter.planFix(scope).fix?.fixedProblems.some((one) => one.rule === rule);
     expect(linter.result.problems.map((one) => one.rule)).toContain(rule);
     expect(isFixedBy('safe') ? 'Safe fix' : isFixedBy('all') ? 'Offered fix' : 'By hand').toBe(kind);
   });
@@ -87,7 +87,7 @@ describe.each(SECTIONS.filter(({ rule }) => !SERVERS[rule]))('$rule', ({ rule, k
   test('the right example is checked in full, and has no problem', () => {
     const files = filesOf(diff, '+');
     expect([...found(files), ...gaps(files)]).toEqual([]);
-    expect(linterOf(files).result.services).not.toEqual([]);
+    expect(linterOf(files).result.redisServiceNames).not.toEqual([]);
   });
 });
 
@@ -104,7 +104,7 @@ describe.each(Object.entries(SERVERS))(
 
     test('the right example is checked in full, and has no problem', () => {
       expect(nextStart(filesOf(diff, '+'), cured, options)).toMatchObject({
-        isRead: true,
+        wereFilesRead: true,
         problems: [],
         notChecked: [],
       });

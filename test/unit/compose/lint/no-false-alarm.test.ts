@@ -6,9 +6,11 @@ import { compose, found, gaps, linterOf, MASTER_AT, SUBNET, server } from './pro
 // test/engine/compose starts these, and sees them work.
 test.each(Object.entries(WORKING_PROJECTS))('a working project has no error: %s', (_, { files }) => {
   const own = Object.entries(files).map(([name, content]) => [name, content.replaceAll('NET.', '10.215.0.')]);
-  const { problems, services } = linterOf(Object.fromEntries(own)).result;
+  const { problems, redisServiceNames: services } = linterOf(Object.fromEntries(own)).result;
   expect(services.length).toBeGreaterThan(1);
-  expect(problems.filter(({ severity }) => severity === 'error').map(({ what }) => render(what))).toEqual([]);
+  expect(
+    problems.filter(({ severity }) => severity === 'error').map(({ message: what }) => render(what)),
+  ).toEqual([]);
 });
 
 describe('nothing is said about', () => {

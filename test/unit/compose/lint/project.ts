@@ -18,13 +18,13 @@ export function linterOf(
   const all: Files = typeof files === 'string' ? { 'compose.yaml': files } : files;
   const paths = Object.keys(all).map((name) => posix.resolve('/p', name));
   const machine = {
-    variables,
+    shellVariables: variables,
     resolve: (folder: string, path: string) => posix.resolve(folder, path),
     relative: (folder: string, path: string) => posix.relative(folder, path),
     read: (file: string): string | undefined => all[posix.relative('/p', file)],
-    kindOf: (path: string) =>
+    pathKindOf: (path: string) =>
       paths.includes(path) ? 'file' : paths.some((one) => one.startsWith(`${path}/`)) ? 'folder' : 'absent',
-    namesIn: (folder: string) =>
+    listFolder: (folder: string) =>
       paths.filter((one) => posix.dirname(one) === folder).map((one) => posix.basename(one)),
     isWritableByImageUser: () => false,
     isExecutable: (file: string) => !file.includes('plain'),
@@ -57,7 +57,7 @@ export const gaps = (files: Files | string): string[] =>
 
 /** All files after every fix. */
 export function fixed(files: Files | string, options?: Options): Files {
-  const changed = linterOf(files, options).planFix('all').fix?.files ?? [];
+  const changed = linterOf(files, options).planFix('all').fix?.patchedFiles ?? [];
   return {
     ...(typeof files === 'string' ? { 'compose.yaml': files } : files),
     ...Object.fromEntries(changed.map(({ name, after }) => [name, after])),

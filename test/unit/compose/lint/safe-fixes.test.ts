@@ -93,7 +93,7 @@ test('the fix of a sentinel’s file says that it runs as root', () => {
     's.conf': 'sentinel monitor main 10.5.0.10 6379 1\n',
   };
   expect(linterOf(files).result.problems).toMatchObject([
-    { fixIsSafe: false, risk: { key: expect.stringContaining('as root') } },
+    { fixIsSafe: false, fixRisk: { key: expect.stringContaining('as root') } },
   ]);
 });
 

@@ -95,7 +95,7 @@ describe.each(['maxmemory-policy new', 'port 70000', 'maxclients auto', 'appendo
   '%s',
   (line) => {
     const said = (image: string): string[] =>
-      linterOf(withLine(line, image)).result.problems.map((one) => `${one.severity} ${render(one.what)}`);
+      linterOf(withLine(line, image)).result.problems.map((one) => `${one.severity} ${render(one.message)}`);
 
     test.each([
       ['redis', 'Redis 8.8'],

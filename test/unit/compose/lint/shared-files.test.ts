@@ -21,7 +21,7 @@ test.each([
   ['--appendonly no', 'snapshot file'],
 ])('three servers with %s on one volume share their %s', (options, file) => {
   const { problems } = linterOf(three(() => options)).result;
-  expect(problems.map(({ severity, what }) => `${severity} ${render(what)}`)).toEqual([
+  expect(problems.map(({ severity, message: what }) => `${severity} ${render(what)}`)).toEqual([
     expect.stringContaining(`warning a, b, c would share one ${file}`),
   ]);
 });

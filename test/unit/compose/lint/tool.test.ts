@@ -11,11 +11,11 @@ async function call(input: object, isTrusted = true): Promise<LintJson> {
   const app = {
     log: silentLog,
     monitor: { hasEngine: async () => false },
-    isTrusted: () => isTrusted,
+    isWorkspaceTrusted: () => isTrusted,
   } as Application;
   return JSON.parse(
     await lintTool.invoke(app, input, {
-      operation: { signal: NEVER_ABORTED, step() {} },
+      operation: { signal: NEVER_ABORTED, reportStep() {} },
       resolveKeyConflict: async () => 'leave',
     }),
   );

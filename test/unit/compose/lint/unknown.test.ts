@@ -135,7 +135,11 @@ describe('profiles', () => {
       a: ['profiles: [two]', 'ports: ["6379:6379"]'],
       b: ['profiles: [three]', server('--replicaof a 6379')],
     });
-    expect([found(content), gaps(content), linterOf(content).result.services]).toEqual([[], [], ['a', 'b']]);
+    expect([found(content), gaps(content), linterOf(content).result.redisServiceNames]).toEqual([
+      [],
+      [],
+      ['a', 'b'],
+    ]);
   });
 
   test('a fix leaves alone a file that a server of another profile reads', () => {

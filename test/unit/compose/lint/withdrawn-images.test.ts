@@ -20,10 +20,10 @@ test.each([
 ])('%s gets a warning, and the frozen copy with the same tag as an offered fix', (image) => {
   const [warning, other] = warnings(using(image));
   expect([warning, other]).toMatchObject([{ severity: 'warning', fixIsSafe: false }, undefined]);
-  expect(warning && render(warning.what)).toMatch(/gets no updates.*bitnami\.md/);
+  expect(warning && render(warning.message)).toMatch(/gets no updates.*bitnami\.md/);
   const copy = image.replace('bitnami/', 'bitnamilegacy/');
   const fix = warning && linterOf(using(image)).planFix('all').fix;
-  expect(fix?.files[0]?.after).toContain(`image: ${copy}\n`);
+  expect(fix?.patchedFiles[0]?.after).toContain(`image: ${copy}\n`);
   expect(linterOf(using(image)).planFix('safe').fix).toBeUndefined();
 });
 
@@ -66,11 +66,11 @@ test.each<[string, Files, string]>([
   const linter = linterOf(files);
   const [warning] = linter.result.problems;
   expect(found(files)).toEqual(['warning withdrawn-image a,b']);
-  expect(`${warning?.place.file}:${warning?.place.line}`).toBe(`/p/${place}`);
+  expect(`${warning?.position.file}:${warning?.position.line}`).toBe(`/p/${place}`);
   expect(fixed(files)).toEqual(JSON.parse(JSON.stringify(files).replaceAll('bitnami/', 'bitnamilegacy/')));
 
   const quickFix = warning && linter.planFix(warning).fix;
-  expect(quickFix?.result.problems).toEqual([]);
+  expect(quickFix?.resultAfterFix.problems).toEqual([]);
   expect(quickFix && render(quickFix.title)).toBe('Change “bitnami/redis:7.4” to “bitnamilegacy/redis:7.4”');
   const atStake = quickFix && findServersToBackUp(linter.setup, linter.setupAfter(quickFix));
   expect(atStake?.map(({ service }) => service)).toEqual(['a', 'b']);
@@ -96,12 +96,14 @@ test('of a service that is built, the base image counts', () => {
     Dockerfile: `FROM ${base}\n`,
   });
   expect(warnings(built('redis:7.4'))).toEqual([]);
-  expect(warnings(built('bitnami/redis:7.4')).flatMap(({ cure }) => cure.map((one) => render(one)))).toEqual([
-    'In its Dockerfile, build on bitnamilegacy/redis:7.4.',
-  ]);
+  expect(
+    warnings(built('bitnami/redis:7.4')).flatMap(({ fixInstructions: cure }) =>
+      cure.map((one) => render(one)),
+    ),
+  ).toEqual(['In its Dockerfile, build on bitnamilegacy/redis:7.4.']);
 });
 
 test('the warning can be accepted', () => {
   const { result } = linterOf(using('bitnami/redis:7.4'), { ignore: ['withdrawn-image'] });
-  expect(result).toMatchObject({ problems: [], ignored: 1 });
+  expect(result).toMatchObject({ problems: [], ignoredCount: 1 });
 });

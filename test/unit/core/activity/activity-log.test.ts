@@ -24,19 +24,19 @@ const note = (n: number, change: Partial<ActivityEvent> = {}): ActivityEvent => 
   state: 's',
   ...change,
 });
-const said = (activity: ActivityLog, most = 10) => activity.latest(most).map((e) => render(e.what));
+const said = (activity: ActivityLog, most = 10) => activity.latestEntries(most).map((e) => render(e.what));
 
 describe('what is kept', () => {
   test('beyond the limit, the oldest entry is dropped and listed among the changes as removed', () => {
     const activity = new ActivityLog();
     for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) activity.add(note(n));
-    const [oldest] = activity.latest(MAX_ACTIVITY_ENTRIES);
+    const [oldest] = activity.latestEntries(MAX_ACTIVITY_ENTRIES);
     const { revision } = activity;
     activity.add(note(MAX_ACTIVITY_ENTRIES));
-    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
+    expect(activity.latestEntries(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
     const change = activity.changesSince(revision);
-    expect(change.removed).toEqual([oldest?.id]);
-    expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ACTIVITY_ENTRIES}`]);
+    expect(change.removedIds).toEqual([oldest?.id]);
+    expect(change.changedEntries.map((e) => render(e.what))).toEqual([`number ${MAX_ACTIVITY_ENTRIES}`]);
   });
 
   test('entries are dropped after a day', () => {
@@ -53,31 +53,32 @@ describe('what is kept', () => {
     for (let n = 0; n <= MAX_RETAINED_DRILLS; n++) activity.add(drilled(n));
     activity.add(note(MAX_RETAINED_DRILLS + 1));
     activity.add(note(0, { at: MAX_ACTIVITY_ENTRY_AGE_MS * 7 }));
-    const kept = activity.latest(MAX_ACTIVITY_ENTRIES);
+    const kept = activity.latestEntries(MAX_ACTIVITY_ENTRIES);
     expect(kept.map((entry) => entry.drill?.at)).toEqual([
       ...Array.from({ length: MAX_RETAINED_DRILLS }, (_, i) => i + 1),
       undefined,
     ]);
     for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++)
       activity.add(note(n, { at: MAX_ACTIVITY_ENTRY_AGE_MS * 7 + n }));
-    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
-    expect(activity.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(
+    expect(activity.latestEntries(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
+    expect(activity.latestEntries(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(
       MAX_RETAINED_DRILLS,
     );
   });
 
   test('one failover keeps at most 150 steps', { tags: ['long'] }, () => {
     const activity = new ActivityLog();
-    const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
+    const part = { role: 'begin', shard: 0, oldMaster: 't/n0' } as const;
     for (let n = 0; n < 5000; n++) activity.add(note(n, { at: n, failoverRole: part }));
-    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(1);
-    expect(activity.latest(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
+    expect(activity.latestEntries(Number.POSITIVE_INFINITY).length).toBe(1);
+    expect(activity.latestEntries(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
   });
 });
 
 describe('putting together', () => {
   const cause = (n: number, node = 't/n0') => note(n, { failoverRole: { role: 'cause', shard: 0, node } });
-  const begin = (n: number, old = 't/n0') => note(n, { failoverRole: { role: 'begin', shard: 0, old } });
+  const begin = (n: number, old = 't/n0') =>
+    note(n, { failoverRole: { role: 'begin', shard: 0, oldMaster: old } });
 
   test('a cause goes into its failover; the cause of another shard or node does not', () => {
     const activity = new ActivityLog();
@@ -85,10 +86,10 @@ describe('putting together', () => {
     activity.add(cause(2, 't/n5'));
     activity.add(note(3, { failoverRole: { role: 'cause', shard: 1, node: 't/n0' } }));
     const { revision } = activity;
-    const [absorbed] = activity.latest(10);
+    const [absorbed] = activity.latestEntries(10);
     activity.add(begin(4));
     expect(said(activity)).toEqual(['number 2', 'number 3', 'Failover of n0: no new master yet']);
-    expect(activity.changesSince(revision).removed).toEqual([absorbed?.id]);
+    expect(activity.changesSince(revision).removedIds).toEqual([absorbed?.id]);
   });
 
   test('a failure from which the node has recovered is not the cause of a later failover', () => {
@@ -96,14 +97,16 @@ describe('putting together', () => {
     activity.add(cause(1));
     activity.add(note(2, { failoverRole: { role: 'recovery', shard: 0, node: 't/n0' } }));
     activity.add(begin(3));
-    expect(activity.latest(10).at(-1)?.steps?.length).toBe(1);
-    expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(3);
+    expect(activity.latestEntries(10).at(-1)?.steps?.length).toBe(1);
+    expect(activity.latestEntries(Number.POSITIVE_INFINITY).length).toBe(3);
   });
 
   test('a second failover of the same shard is a separate entry', () => {
     const activity = new ActivityLog();
     activity.add(begin(1));
-    activity.add(note(2, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    activity.add(
+      note(2, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', oldMaster: undefined } }),
+    );
     activity.add(cause(3, 't/n1'));
     activity.add(begin(4, 't/n1'));
     expect(said(activity)).toEqual([
@@ -115,16 +118,18 @@ describe('putting together', () => {
   test('the result of the operation that led a failover becomes the headline of its entry', () => {
     const activity = new ActivityLog();
     activity.add(begin(1));
-    activity.add(note(2, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    activity.add(
+      note(2, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', oldMaster: undefined } }),
+    );
     activity.add(
       note(3, { what: text('writers waited {0}', '12 ms'), failoverRole: { role: 'result', shard: 0 } }),
     );
     expect(said(activity)).toEqual(['writers waited 12 ms']);
-    expect(activity.latest(1)[0]?.steps?.length).toBe(2);
+    expect(activity.latestEntries(1)[0]?.steps?.length).toBe(2);
     // What a node tells a moment later is still of this one; another result is not.
     activity.add(note(4, { failoverRole: { role: 'follows', shard: 0, node: 't/n2' } }));
     expect(said(activity)).toEqual(['writers waited 12 ms']);
-    expect(activity.latest(1)[0]?.steps?.length).toBe(3);
+    expect(activity.latestEntries(1)[0]?.steps?.length).toBe(3);
     activity.add(note(5, { failoverRole: { role: 'result', shard: 0 } }));
     expect(said(activity)).toEqual(['writers waited 12 ms', 'number 5']);
   });
@@ -137,11 +142,11 @@ describe('following along', () => {
     const page = new Map<string, unknown>();
     for (const [, at] of recording.messages) {
       const activity = play(recording, at);
-      const { changed, removed } = activity.changesSince(0);
+      const { changedEntries: changed, removedIds: removed } = activity.changesSince(0);
       for (const id of removed) page.delete(id);
       for (const e of changed) page.set(e.id, e);
-      expect([...page.values()]).toEqual(expect.arrayContaining([...activity.latest(200)]));
-      expect(page.size).toBe(activity.latest(Number.POSITIVE_INFINITY).length);
+      expect([...page.values()]).toEqual(expect.arrayContaining([...activity.latestEntries(200)]));
+      expect(page.size).toBe(activity.latestEntries(Number.POSITIVE_INFINITY).length);
     }
   });
 
@@ -157,7 +162,7 @@ describe('following along', () => {
 });
 
 test('an entry is still valid after a JSON round trip, and malformed ones are refused', () => {
-  const entries = RECORDINGS.flatMap((r) => play(r).latest(200));
+  const entries = RECORDINGS.flatMap((r) => play(r).latestEntries(200));
   expect(JSON.parse(JSON.stringify(entries)).every(isActivityEntry)).toBe(true);
   const [good] = JSON.parse(JSON.stringify(entries));
   for (const bad of [
@@ -247,10 +252,12 @@ test.each([true, false])(
       );
     down(5, 's1');
     if (failsOver)
-      activity.add(note(6, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
+      activity.add(
+        note(6, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', oldMaster: 't/n0' } }),
+      );
     down(14, 's2');
     down(14.5, 's3');
-    const lines = drillEventsSince(activity.latest(10), 0).map(
+    const lines = drillEventsSince(activity.latestEntries(10), 0).map(
       ({ afterMs, what }) => `${afterMs} ${render(what)}`,
     );
     expect(lines.filter((line) => line.endsWith('down'))).toEqual([

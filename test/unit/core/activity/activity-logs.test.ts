@@ -50,7 +50,7 @@ function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnap
     };
     for (const listener of listeners) listener({ ...event, ...change });
   };
-  const said = () => activityLogs.latest('t', 50).map((e) => render(e.what));
+  const said = () => activityLogs.latestEntries('t', 50).map((e) => render(e.what));
   return { store, activityLogs, happen, said, listeners };
 }
 
@@ -71,11 +71,11 @@ test('an operation is one entry from start to end, with the engine’s events me
   const end = activityLogs.beginOperation('t', {
     what: text('Pausing'),
     nodes: ['t/n0'],
-    stepActions: ['pause'],
+    actionsShownAsSteps: ['pause'],
   });
   happen('pause');
   end({ severity: 'good', what: text('Paused') });
-  const [entry, ...others] = activityLogs.latest('t', 50);
+  const [entry, ...others] = activityLogs.latestEntries('t', 50);
   expect(others).toEqual([]);
   expect(entry).toMatchObject({ what: text('Paused'), severity: 'good', kind: 'operation' });
   expect(entry?.steps?.map((s) => render(s.what))).toEqual(['n0 paused']);
@@ -118,7 +118,7 @@ test('an event of a container with several servers is recorded for each, in its 
   store.setTopologies([topology('replication', nodes), other]);
   happen('pause', { topology: undefined, node: undefined });
   expect(said()).toEqual(['n0 paused']);
-  const [entry] = activityLogs.latest('u', 50);
+  const [entry] = activityLogs.latestEntries('u', 50);
   expect(entry && render(entry.what)).toBe('2 nodes paused');
   expect(entry?.nodes).toEqual(['u/n5', 'u/n6']);
 });
@@ -139,7 +139,7 @@ test('what nodes said while a topology was made is not compared with what they s
   const answers = [observed(0, master()), observed(1, replica(0))];
   store.updateNodes(
     't',
-    answers.map((n) => ({ ...n, answer: { ...n.answer, at: Date.now() } })) as typeof answers,
+    answers.map((n) => ({ ...n, pollResult: { ...n.pollResult, at: Date.now() } })) as typeof answers,
   );
   expect(said()).toEqual([]);
 });
@@ -176,7 +176,12 @@ test('a page gets the activity whole, then what changed, as the protocol has it'
   const feed = new DashboardMessageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
   const next = () =>
     feed
-      .nextMessages({ topology: store.get('t'), areContainersListed: true, engine: store.engine, now: 1 })
+      .nextMessages({
+        topology: store.get('t'),
+        areContainersListed: true,
+        engineStatus: store.engineStatus,
+        now: 1,
+      })
       .map((m) => parseMessageToPage(JSON.parse(JSON.stringify(m))));
   happen('pause');
   const [hydration, ...rest] = next();
@@ -187,7 +192,9 @@ test('a page gets the activity whole, then what changed, as the protocol has it'
   expect(next()).toEqual([]);
   happen('unpause');
   const [change] = next();
-  expect(change?.kind === 'activity' && change.changed.map((e) => render(e.what))).toEqual(['n0 unpaused']);
+  expect(change?.kind === 'activity' && change.changedEntries.map((e) => render(e.what))).toEqual([
+    'n0 unpaused',
+  ]);
 });
 
 test('malformed histories and activityLogs are refused', () => {
@@ -198,8 +205,8 @@ test('malformed histories and activityLogs are refused', () => {
     { ...good, activity: 'x' },
     { ...good, history: [] },
     { ...good, history: { n: 1 } },
-    { kind: 'activity', changed: [{}], removed: [] },
-    { kind: 'activity', changed: [], removed: [1] },
+    { kind: 'activity', changedEntries: [{}], removedIds: [] },
+    { kind: 'activity', changedEntries: [], removedIds: [1] },
   ])
     expect(parseMessageToPage(bad), JSON.stringify(bad)).toBeUndefined();
 });
@@ -253,7 +260,12 @@ test('the report of a drill outlives a day and a reload, and a page is given it 
     activityLogs.addEvent('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
   const feed = new DashboardMessageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
   const [hydration] = feed
-    .nextMessages({ topology: store.get('t'), areContainersListed: true, engine: store.engine, now: 1 })
+    .nextMessages({
+      topology: store.get('t'),
+      areContainersListed: true,
+      engineStatus: store.engineStatus,
+      now: 1,
+    })
     .map((m) => parseMessageToPage(JSON.parse(JSON.stringify(m))));
   const entries = hydration?.kind === 'hydrate' ? hydration.activity : [];
   expect(entries).toHaveLength(201);

@@ -19,7 +19,7 @@ function after(
     );
     if (note) activity.add(note);
   }
-  return activity.latest(20).flatMap(read);
+  return activity.latestEntries(20).flatMap(read);
 }
 
 const die = (exitCode: number) => ({ action: 'die', exitCode });

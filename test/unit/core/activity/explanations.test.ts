@@ -5,7 +5,7 @@ import {
   createReplicaChoiceExplainer,
   createVoteCountExplainer,
 } from '../../../../src/core/activity/sentinel-elections';
-import type { NodeAnswer, SentinelReplica } from '../../../../src/core/model/snapshot';
+import type { PollResult, SentinelReplica } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
@@ -21,9 +21,15 @@ const witness = (
 const linesOf = (events: readonly ActivityEvent[]): string[] =>
   events.flatMap(({ what, details = [] }) => [what, ...details].map((one) => render(one)));
 
-const counting = (answer: NodeAnswer, full: number, receivedBytes = 0): NodeAnswer =>
+const counting = (answer: PollResult, full: number, receivedBytes = 0): PollResult =>
   answer.kind === 'data'
-    ? { ...answer, server: { ...answer.server, syncs: { full, partial: 0, receivedBytes } } }
+    ? {
+        ...answer,
+        server: {
+          ...answer.server,
+          syncCounters: { fullSyncsServed: full, partialSyncsServed: 0, receivedBytes },
+        },
+      }
     : answer;
 
 /** What is told if a master's counter rises between two rounds in which its replica's link is up. */
@@ -35,7 +41,7 @@ async function resynchronized(log: readonly string[] | undefined, at?: number): 
       observed(1, counting(replica(0), 0, round * 2048)),
     ];
     const snapshot = topology('replication', nodes);
-    return nodes.flatMap((node) => detector.onAnswer(snapshot, node, 1000 * (round + 1), () => false));
+    return nodes.flatMap((node) => detector.onPollResult(snapshot, node, 1000 * (round + 1), () => false));
   });
   const logs = log ? { 't/n0': log, 't/n1': ['MASTER <-> REPLICA sync: Finished with success'] } : {};
   const told = await Promise.all(events.map((event) => event.explain?.(event, witness(logs, at)) ?? event));
@@ -118,7 +124,7 @@ describe('the choice of a replica', () => {
     port: 6379 + n,
     runId: `${n}`,
     flags: ['slave'],
-    linkOk: false,
+    isMasterLinkUp: false,
     offset: 100,
     priority: 100,
     infoAgeMs: 200,
@@ -153,8 +159,8 @@ describe('the choice of a replica', () => {
 });
 
 test('a leader’s vote count has only its own votes of this epoch, and a requested failover has no count', async () => {
-  const peer = { ip: '', port: 0, runId: '', flags: [], lastHelloMs: 0 };
-  const leader = observed(3, { ...sentinel({ otherSentinels: [peer, peer] }), myId: 'me' } as NodeAnswer);
+  const peer = { ip: '', port: 0, runId: '', flags: [], msSinceLastHello: 0 };
+  const leader = observed(3, { ...sentinel({ otherSentinels: [peer, peer] }), myId: 'me' } as PollResult);
   const line = '+elected-leader master t 10.0.0.2 6379';
   const began = ['+new-epoch 2', '+try-failover master t 10.0.0.2 6379', '+vote-for-leader me 2'];
   const told = async (...log: string[]): Promise<string[]> =>

@@ -9,9 +9,9 @@ import { sortActivityNewestFirst } from '../../../../webview-ui/state/activity-e
 
 const id = (n: number) => `t/n${n}`;
 const words = (entry: { what: Text }) => render(entry.what);
-const shown = (activity: ActivityLog) => activity.latest(50).map(words);
+const shown = (activity: ActivityLog) => activity.latestEntries(50).map(words);
 const newest = (activity: ActivityLog): ActivityEntry => {
-  const [entry] = activity.latest(1);
+  const [entry] = activity.latestEntries(1);
   if (!entry) throw new Error('nothing was told');
   return entry;
 };
@@ -41,7 +41,7 @@ const operation = (
   nodes: nodes.map(id),
   subject: 'operation 1',
   state: IN_PROGRESS_STATE,
-  stepActions: gathers,
+  actionsShownAsSteps: gathers,
 });
 
 const ended = (at: number, before: ActivityEvent): ActivityEvent => ({
@@ -61,7 +61,7 @@ const failoverBegins = (at: number, shard: number): ActivityEvent => ({
   nodes: [],
   subject: 'try',
   state: 's',
-  failoverRole: { role: 'begin', shard, old: id(shard) },
+  failoverRole: { role: 'begin', shard, oldMaster: id(shard) },
 });
 
 describe('what happens to several nodes together', () => {
@@ -103,7 +103,7 @@ describe('what happens to several nodes together', () => {
     for (let n = 0; n < 3; n++) tell(activity, 'pause', n, 1000, n);
     const before = newest(activity).id;
     activity.add(failoverBegins(2000, 1));
-    const [rest, failover] = activity.latest(2);
+    const [rest, failover] = activity.latestEntries(2);
     expect(rest).toMatchObject({ id: before, what: text('{0} nodes paused', 2) });
     expect(failover?.steps?.map(words)).toEqual(['n1 paused', 'begins']);
   });
@@ -145,8 +145,8 @@ describe('an operation', () => {
     for (let n = 0; n < 150; n++) tell(activity, n % 2 ? 'unpause' : 'pause', 1, 2000 + n * 4000);
     activity.add(ended(900_000, begun));
     expect(newest(activity)).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
-    expect(activity.latest(200).map(words)).not.toContain('Stopping');
-    expect(sortActivityNewestFirst(activity.latest(200))[0]).toBe(newest(activity));
+    expect(activity.latestEntries(200).map(words)).not.toContain('Stopping');
+    expect(sortActivityNewestFirst(activity.latestEntries(200))[0]).toBe(newest(activity));
   });
 
   test('keeps its step when that step is also listed as the cause of a failover', () => {
@@ -154,7 +154,7 @@ describe('an operation', () => {
     activity.add(operation(1000, ['end'], [0]));
     tell(activity, 'die', 0, 1100);
     activity.add(failoverBegins(3000, 0));
-    const [kill, failover] = activity.latest(2);
+    const [kill, failover] = activity.latestEntries(2);
     expect(kill?.steps?.map(words)).toEqual(['n0 exited (exit code 0)']);
     expect(failover?.steps?.map(words)).toEqual(['n0 exited (exit code 0)', 'begins']);
   });
@@ -179,5 +179,5 @@ test('what nodes report soon after a start is a step of that operation; a later 
   activity.add(reported(12_000, 'copy t/n1'));
   activity.add(reported(30_000, 'history t/n1'));
   expect(shown(activity)).toEqual(['Stopped', 'n1 is connected to n0 again']);
-  expect(activity.latest(2)[0]?.steps).toHaveLength(2);
+  expect(activity.latestEntries(2)[0]?.steps).toHaveLength(2);
 });

@@ -30,7 +30,7 @@ function startProcess() {
     onViewersChange: () => () => {},
   });
   store.setTopologies([topology('replication', nodes)]);
-  const losses = () => activityLogs.latest('t', 100).filter(({ loss }) => loss);
+  const losses = () => activityLogs.latestEntries('t', 100).filter(({ loss }) => loss);
   return {
     store,
     activityLogs,

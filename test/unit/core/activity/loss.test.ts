@@ -9,7 +9,7 @@ import { packRecordsForLabel, unpackRecordsFromLabel } from '../../../../src/cor
 const stored = (activity: ActivityLog) =>
   unpackRecordsFromLabel(packRecordsForLabel(activity.sharedEntries()) ?? '', isSharedActivityEntry) ?? [];
 
-const marks = (activity: ActivityLog) => activity.latest(10).map(({ loss }) => loss);
+const marks = (activity: ActivityLog) => activity.latestEntries(10).map(({ loss }) => loss);
 
 test('a loss that one window has recorded is new in the next, and once dismissed stays dismissed in all', () => {
   const first = new ActivityLog('.a');
@@ -25,7 +25,7 @@ test('a loss that one window has recorded is new in the next, and once dismissed
   first.merge([toSharedActivityEntry(lossToActivityEntry(loss, 'replication'))]);
   second.merge(stored(first));
   expect(marks(second)).toEqual(['new']);
-  second.dismissLosses(second.latest(1).map(({ id }) => id));
+  second.dismissLosses(second.latestEntries(1).map(({ id }) => id));
   second.merge(stored(first));
   first.merge(stored(second));
   expect([marks(first), marks(second)]).toEqual([['seen'], ['seen']]);
@@ -45,9 +45,9 @@ test('a failover counts as requested only if nobody had suspected the master', (
       failoverRole: part,
     });
   expect(activity.wasFailoverRequested('t/n0')).toBe(false);
-  add(1000, { role: 'begin', shard: 0, old: 't/n0' });
+  add(1000, { role: 'begin', shard: 0, oldMaster: 't/n0' });
   expect(activity.wasFailoverRequested('t/n0')).toBe(true);
   add(100_000, { role: 'suspicion', shard: 0, node: 't/n0' });
-  add(101_000, { role: 'begin', shard: 0, old: 't/n0' });
+  add(101_000, { role: 'begin', shard: 0, oldMaster: 't/n0' });
   expect(activity.wasFailoverRequested('t/n0')).toBe(false);
 });

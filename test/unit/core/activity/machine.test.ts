@@ -1,31 +1,31 @@
 import { expect, test } from 'vitest';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { NodeChangeDetector } from '../../../../src/core/activity/change-detector';
-import type { NodeAnswer } from '../../../../src/core/model/snapshot';
+import type { PollResult } from '../../../../src/core/model/snapshot';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
 const MACHINES = ['b', 'b', 'a'];
 const NODES = [0, 1, 2];
 
-const silent = (cause: string): NodeAnswer => ({ kind: 'unreachable', since: 1, cause, reason: 'timeout' });
+const silent = (cause: string): PollResult => ({ kind: 'unreachable', since: 1, cause, reason: 'timeout' });
 const healthy = [master(100, [[1, 100]]), replica(0), replica(0)];
 
 /** A topology whose master and first replica are on machine b. Gives what its activity says after each look. */
 function watch() {
   const detector = new NodeChangeDetector();
   const activity = new ActivityLog();
-  return (at: number, answers: readonly NodeAnswer[], away = '') => {
+  return (at: number, answers: readonly PollResult[], away = '') => {
     const nodes = NODES.map((n) => {
       const machine = MACHINES[n] ?? '';
       const answer = answers[n] ?? silent('');
       const timed = answer.kind === 'data' ? { ...answer, at } : answer;
-      return observed(n, timed, { container: { machine, machineIsAway: machine === away } });
+      return observed(n, timed, { container: { machine, isMachineUnreachable: machine === away } });
     });
     const snapshot = topology('replication', nodes);
-    for (const event of nodes.flatMap((node) => detector.onAnswer(snapshot, node, at, () => false)))
+    for (const event of nodes.flatMap((node) => detector.onPollResult(snapshot, node, at, () => false)))
       activity.add(event);
-    return activity.latest(50).flatMap(read);
+    return activity.latestEntries(50).flatMap(read);
   };
 }
 

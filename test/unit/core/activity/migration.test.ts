@@ -26,10 +26,10 @@ const moved = (at: number, from: string, first: number): ActivityEvent =>
 
 /** A migration of one second, of which polling sees the second half only afterwards. */
 const migration = (at: number, first: number): ActivityEvent[] => [
-  event(at, `migration ${at}`, { stepActions: [], topic: 'slots', state: IN_PROGRESS_STATE }),
+  event(at, `migration ${at}`, { actionsShownAsSteps: [], topic: 'slots', state: IN_PROGRESS_STATE }),
   moved(at + 500, 'a', first),
   event(at + 1000, `migration ${at}`, {
-    stepActions: [],
+    actionsShownAsSteps: [],
     topic: 'slots',
     replacesStates: [IN_PROGRESS_STATE],
   }),
@@ -39,13 +39,13 @@ const migration = (at: number, first: number): ActivityEvent[] => [
 function entriesOf(...events: ActivityEvent[]) {
   const activity = new ActivityLog();
   for (const one of events) activity.add(one);
-  return activity.latest(10);
+  return activity.latestEntries(10);
 }
 
 test('each migration is one entry with its own slots, also right after a failover or another migration', () => {
   const promotion = event(0, 'role c', {
     kind: 'role',
-    failoverRole: { role: 'promotion', shard: 2, node: 't/c', old: 't/d' },
+    failoverRole: { role: 'promotion', shard: 2, node: 't/c', oldMaster: 't/d' },
   });
   const entries = entriesOf(promotion, ...migration(1000, 0), ...migration(4000, 10));
   expect(entries.map(({ steps = [] }) => steps.map(({ what }) => render(what).replace(/ \(.*/, '')))).toEqual(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { NodeChangeDetector } from '../../../../src/core/activity/change-detector';
-import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult } from '../../../../src/core/model/snapshot';
 import type { TopologyShape } from '../../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
@@ -14,7 +14,7 @@ function watch(shape: TopologyShape = 'replication', shards: readonly number[] =
   let now = 0;
   return {
     activity,
-    round(answers: Readonly<Record<number, NodeAnswer>>, passed = 1000) {
+    round(answers: Readonly<Record<number, PollResult>>, passed = 1000) {
       now += passed;
       for (const [number, answer] of Object.entries(answers)) {
         const n = Number(number);
@@ -23,18 +23,18 @@ function watch(shape: TopologyShape = 'replication', shards: readonly number[] =
         const node = observed(n, timed, { shard: shards[n] ?? 0, container: { state } });
         nodes.set(n, node);
         const snapshot = topology(shape, [...nodes.values()]);
-        for (const event of sightings.onAnswer(snapshot, node, now, () => false)) activity.add(event);
+        for (const event of sightings.onPollResult(snapshot, node, now, () => false)) activity.add(event);
       }
-      return activity.latest(50).flatMap(read);
+      return activity.latestEntries(50).flatMap(read);
     },
   };
 }
 
-const off: NodeAnswer = { kind: 'notRunning', since: 1 };
-const silent: NodeAnswer = { kind: 'unreachable', since: 1, cause: 'connection refused', reason: 'refused' };
-const changed = (answer: NodeAnswer, change: Record<string, unknown>): NodeAnswer =>
+const off: PollResult = { kind: 'notRunning', since: 1 };
+const silent: PollResult = { kind: 'unreachable', since: 1, cause: 'connection refused', reason: 'refused' };
+const changed = (answer: PollResult, change: Record<string, unknown>): PollResult =>
   answer.kind === 'data'
-    ? ({ ...answer, replication: { ...answer.replication, ...change } } as NodeAnswer)
+    ? ({ ...answer, replication: { ...answer.replication, ...change } } as PollResult)
     : answer;
 
 test('the first poll records nothing, nor does a poll that shows the same state', () => {
@@ -109,12 +109,15 @@ test.each([
   [5000, 'is an entry of its own', 'role: n0 is connected to n1 again'],
 ])('a reconnection %i ms after a promotion %s', (passed, _, line) => {
   const w = watch();
-  const serving = (partial: number): NodeAnswer => {
-    const answer = master() as Extract<NodeAnswer, { kind: 'data' }>;
+  const serving = (partial: number): PollResult => {
+    const answer = master() as Extract<PollResult, { kind: 'data' }>;
     return {
       ...answer,
-      server: { ...answer.server, syncs: { full: 0, partial, receivedBytes: 0 } },
-    } as NodeAnswer;
+      server: {
+        ...answer.server,
+        syncCounters: { fullSyncsServed: 0, partialSyncsServed: partial, receivedBytes: 0 },
+      },
+    } as PollResult;
   };
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 1: serving(1), 0: replica(1) });
@@ -174,7 +177,7 @@ test('a lost link that came back is no cause of a later failover', () => {
   w.round({ 1: replica(0, 'down') });
   w.round({ 1: replica(0) });
   w.round({ 1: master(), 0: replica(1) }, 5000);
-  const [lost, , failover] = w.activity.latest(50);
+  const [lost, , failover] = w.activity.latestEntries(50);
   expect([lost?.at, failover?.at, failover?.kind, failover?.takeover]).toEqual([
     2000,
     8000,
@@ -236,7 +239,7 @@ test('cluster: one failover from the first doubt to the slots', () => {
 test('cluster: what a node that is cut off says of its peers is one entry, and so is their return', () => {
   const w = watch('cluster', [0, 1, 2, 3]);
   const ids = ['a', 'b', 'c', 'd'];
-  const suspecting = (me: string, suspects: string): NodeAnswer => {
+  const suspecting = (me: string, suspects: string): PollResult => {
     const seen = view(me, { a: [A], b: [B], c: [], d: [] });
     const peers = seen?.peers.map((p) =>
       suspects.includes(p.id) ? { ...p, flags: ['master', 'fail?'] } : p,
@@ -247,7 +250,7 @@ test('cluster: what a node that is cut off says of its peers is one entry, and s
   w.round({ 0: suspecting('a', 'bc'), 1: suspecting('b', 'a') });
   w.round({ 0: suspecting('a', 'bcd') }, 6000);
   w.round({ 0: suspecting('a', '') });
-  expect(w.activity.latest(50).map((entry) => [read(entry)[0], entry.steps?.length])).toEqual([
+  expect(w.activity.latestEntries(50).map((entry) => [read(entry)[0], entry.steps?.length])).toEqual([
     ['cluster: n0: 3 nodes are not responding (PFAIL)', 3],
     ['cluster: n1: n0 is not responding (PFAIL)', undefined],
     ['cluster: n0: 3 nodes are back in the cluster', 3],
@@ -298,9 +301,9 @@ test.each([
   ['was still on its way', 5020, 30],
 ])('roles from the time of creation are ignored if the answer %s', (_, at, tookMs) => {
   const detector = new NodeChangeDetector(5000);
-  const see = (answer: NodeAnswer, times: object) => {
+  const see = (answer: PollResult, times: object) => {
     const node = observed(1, { ...answer, ...times });
-    return detector.onAnswer(topology('cluster', [observed(0, master()), node]), node, 6000, () => false);
+    return detector.onPollResult(topology('cluster', [observed(0, master()), node]), node, 6000, () => false);
   };
   see(replica(0), { at, tookMs });
   expect(see(master(), { at: 6000 })).toEqual([]);
@@ -308,7 +311,7 @@ test.each([
 
 const asking = changed(replica(0, 'down'), {
   syncInProgress: true,
-  sync: { readBytes: 0, totalBytes: 'preparing' },
+  fullSyncProgress: { readBytes: 0, totalBytes: 'preparing' },
 });
 
 test('a replica that its master keeps refusing starts no synchronization, until it is let in', () => {

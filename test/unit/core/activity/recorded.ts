@@ -3,7 +3,7 @@ import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { sentinelActivityEvent } from '../../../../src/core/activity/sentinel-events';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
-import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observed, sentinel, topology } from '../../../fixtures/offline/observed';
 
@@ -14,7 +14,7 @@ export interface Recording {
     name: string;
     ip: string;
     port: number;
-    intended: NodeSnapshot['intended'];
+    intended: NodeSnapshot['intendedRole'];
     index: number;
     containerId: string;
   }[];
@@ -29,7 +29,7 @@ export const RECORDINGS = ['redis-7.0', 'redis-8.0', 'valkey-9.1'].map(
 
 const says = sentinel({ masterName: 'sessions', downAfterMs: 1000 });
 
-const withRunId = (answer: NodeAnswer, myId: string): NodeAnswer =>
+const withRunId = (answer: PollResult, myId: string): PollResult =>
   answer.kind === 'sentinel' ? { ...answer, myId } : answer;
 
 /** The recorded topology, with sentinels that responded. */
@@ -45,7 +45,7 @@ export function snapshotOf({ nodes, messages }: Recording): TopologySnapshot {
         id: `t/${name}`,
         name,
         port,
-        intended,
+        intendedRole: intended,
         shard: intended === 'sentinel' ? undefined : 0,
         container: { id: containerId, name, ip },
       }),

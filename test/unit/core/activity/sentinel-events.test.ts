@@ -34,7 +34,7 @@ afterEach(async () => {
   await new Promise((resolve) => server.close(resolve));
 });
 
-const target = () => ({ key: 'k', name: 's', published: { host: '127.0.0.1', port } });
+const target = () => ({ routesKey: 'k', name: 's', publishedAddress: { host: '127.0.0.1', port } });
 const say = (channel: string, payload: string) => {
   for (const socket of sockets) socket.write(message(channel, payload));
 };
@@ -64,7 +64,7 @@ test('the watch passes on published events, reconnects after a break, and closes
 test('if nothing listens, the watch reports the error and retries with growing pauses until it is disposed', async () => {
   const times: number[] = [];
   const onTrouble = vi.fn(() => times.push(performance.now()));
-  const nowhere = { ...target(), published: { host: '127.0.0.1', port: 1 } };
+  const nowhere = { ...target(), publishedAddress: { host: '127.0.0.1', port: 1 } };
   const watch = watchSentinelEvents(nowhere, { onMessage: vi.fn(), onError: onTrouble });
   await vi.waitFor(() => expect(times.length).toBe(3), 5000);
   watch.dispose();

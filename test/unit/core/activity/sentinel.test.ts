@@ -24,7 +24,7 @@ const gist = (lines: readonly string[]) =>
 
 describe.each(RECORDINGS)('the recording of $image', (recording) => {
   const [old, one, two] = recording.nodes.map((n) => n.name);
-  const entries = play(recording).latest(200);
+  const entries = play(recording).latestEntries(200);
   const [killed, byHand] = entries.filter((e) => e.kind === 'failover');
   const promoted = killed && read(killed).join().includes(`${one} is master`) ? one : two;
   const other = promoted === one ? two : one;
@@ -83,7 +83,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
   test('shows a warning that there is no new master yet when it is played only half-way', () => {
     const tried = recording.messages.find(([, , channel]) => channel === '+try-failover');
     const half = play(recording, tried?.[1])
-      .latest(10)
+      .latestEntries(10)
       .find((e) => e.kind === 'failover');
     expect(half && render(half.what)).toBe(`Failover of ${old}: no new master yet`);
     expect(half?.severity).toBe('warning');
@@ -101,7 +101,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
       const messages = [...order]
         .flatMap((digit) => withRival.filter(([by]) => by === sentinels[Number(digit)]))
         .map(([by, , channel, payload], i) => [by, end + i, channel, payload] as const);
-      const told = play({ ...recording, messages }, end + messages.length).latest(200);
+      const told = play({ ...recording, messages }, end + messages.length).latestEntries(200);
       expect(gist(told.map((e) => render(e.what)))).toEqual([`${old} → ${promoted}: a new master after T`]);
       // Without logs, as for servers that are watched by address.
       expect(told.flatMap(read).join('\n')).not.toMatch(
@@ -127,12 +127,12 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
 
 describe('single messages', () => {
   const snapshot = snapshotOf(first);
-  const [s1, s2, s3] = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const [s1, s2, s3] = snapshot.nodes.filter((n) => n.intendedRole === 'sentinel');
   const m = snapshot.nodes[0] ?? observed(0, { kind: 'pending' });
   const say = (activity: ActivityLog, channel: string, payload: string, at = 1000, by = s1) => {
     const event = by && sentinelActivityEvent(snapshot, by, channel, payload, at);
     if (event) activity.add(event);
-    return activity.latest(10).map((e) => read(e).join(' | '));
+    return activity.latestEntries(10).map((e) => read(e).join(' | '));
   };
   const about = `master sessions ${m.container?.ip} ${m.port}`;
 
@@ -142,12 +142,12 @@ describe('single messages', () => {
     ).toMatchObject({
       instance: { kind: 'slave', name: '10.0.0.3:6380', ip: '10.0.0.3', port: 6380 },
       masterName: 'm',
-      rest: '',
+      trailingText: '',
     });
     expect(parseSentinelMessage('+odown', 'master m fd00::2 6379 #quorum 2/2')).toMatchObject({
       instance: { ip: 'fd00::2' },
       masterName: 'm',
-      rest: '#quorum 2/2',
+      trailingText: '#quorum 2/2',
     });
     expect(parseSwitchMaster('m 10.0.0.2 6379 10.0.0.3 6380')).toEqual({
       name: 'm',
@@ -196,7 +196,7 @@ describe('single messages', () => {
     const [entry] = say(activity, '-failover-abort-no-good-slave', about, 1200);
     expect(entry).toContain(`Failover of ${m.name} aborted`);
     expect(entry).toContain('no replica is suitable');
-    expect(activity.latest(1)[0]?.severity).toBe('error');
+    expect(activity.latestEntries(1)[0]?.severity).toBe('error');
   });
 
   test('hello messages, new epochs and role reports are not recorded, but TILT mode is', () => {

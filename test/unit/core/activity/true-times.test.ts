@@ -33,10 +33,12 @@ const part = (
 });
 
 const promotion = (at: number, node: string, old: string): ActivityEvent =>
-  event(at, `role ${node}`, 'master', { failoverRole: { role: 'promotion', shard: 0, node, old } });
+  event(at, `role ${node}`, 'master', {
+    failoverRole: { role: 'promotion', shard: 0, node, oldMaster: old },
+  });
 
 const begin = (at: number, isPlanned: boolean): ActivityEvent =>
-  event(at, 'try', `${at}`, { failoverRole: { role: 'begin', shard: 0, old: 't/n0', isPlanned } });
+  event(at, 'try', `${at}`, { failoverRole: { role: 'begin', shard: 0, oldMaster: 't/n0', isPlanned } });
 
 function engine(at: number, action: string, name: string): ActivityEvent {
   const told = engineActivityEvent({ action, at }, { id: `t/${name}`, name, shard: 0 }, undefined);
@@ -50,7 +52,7 @@ function activityOf(...events: ActivityEvent[]): ActivityLog {
   return activity;
 }
 
-const said = (activity: ActivityLog): string[] => activity.latest(50).map(({ what }) => render(what));
+const said = (activity: ActivityLog): string[] => activity.latestEntries(50).map(({ what }) => render(what));
 
 const healthy = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
 
@@ -76,7 +78,7 @@ test('an outage is timed from the kill, also when the command line’s entry has
   const window = activityOf(died);
   const killed = event(900, 'operation', 'told', {
     kind: 'operation',
-    stepActions: ['end'],
+    actionsShownAsSteps: ['end'],
     nodes: ['t/n0'],
   });
   window.merge(activityOf(killed, died).sharedEntries());
@@ -100,7 +102,7 @@ test('an election without a result is marked as aborted when its master fails ag
 test('a promotion that the command line polls only after a pause still belongs to its failover’s entry', () => {
   const late = event(1100, 'role t/n1', 'master', {
     isTimeExact: true,
-    failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0', isAfterPollGap: true },
+    failoverRole: { role: 'promotion', shard: 0, node: 't/n1', oldMaster: 't/n0', isAfterPollGap: true },
   });
   const result = event(12_000, 'result', 'told', {
     kind: 'operation',
@@ -113,7 +115,7 @@ test('a promotion that the command line polls only after a pause still belongs t
 
 test('what nodes report about the next failure is no step of an earlier start', () => {
   const activity = activityOf(
-    event(1000, 'operation', 'told', { kind: 'operation', stepActions: ['start'] }),
+    event(1000, 'operation', 'told', { kind: 'operation', actionsShownAsSteps: ['start'] }),
     engine(2000, 'pause', 'n0'),
     event(4000, 'cluster', 'fail', { groupingAction: 'settling' }),
   );
@@ -125,7 +127,7 @@ test('what happens again is not merged with its first time', () => {
     event(at, 'cluster', state, { failoverRole: { role: 'step', shard: 0 } });
   const states = ['fail', 'ok', 'fail', 'ok'];
   const activity = activityOf(begin(0, false), ...states.map((state, i) => cluster(1000 + i * 500, state)));
-  expect(activity.latest(1).flatMap(read).slice(2)).toEqual(
+  expect(activity.latestEntries(1).flatMap(read).slice(2)).toEqual(
     states.map((state, i) => `+${1000 + i * 500} cluster ${state}`),
   );
 });
@@ -176,7 +178,7 @@ test('events get the times and the order of their log lines, also of one that is
     times.add('t', [
       event(9000, node, message, { kind: 'sentinel', logMatcher: { node, line: message, since: 500 } }),
     ]);
-  await times.idle();
+  await times.whenIdle();
   expect(dated.map(({ at, state }) => `${at} ${state}`)).toEqual([
     '1000 +sdown',
     '2000 -sdown',

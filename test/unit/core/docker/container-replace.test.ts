@@ -68,16 +68,16 @@ describe('a container in the place of another', () => {
   );
 
   it('removes modules that are loaded anyway from its file before its own entry point goes on', () => {
-    const modules = { from: ['/modules'], configFile: '/etc/r.conf' };
-    const { Entrypoint, Cmd } = cloneCreateOptions(old, { modules });
+    const modules = { modulePaths: ['/modules'], configFile: '/etc/r.conf' };
+    const { Entrypoint, Cmd } = cloneCreateOptions(old, { bundledModules: modules });
     expect(Entrypoint).toEqual(moduleCleanupEntryPoint(['docker-entrypoint.sh'], modules));
     expect(Cmd).toEqual(old.Config.Cmd);
   });
 
   it('keeps its present address, and publishes a port, when that is wanted', () => {
     const { HostConfig, NetworkingConfig, ExposedPorts } = cloneCreateOptions(old, {
-      fixedAddress: true,
-      publish: { port: 7000, hostIp: '127.0.0.1' },
+      staticAddress: true,
+      portToPublish: { port: 7000, hostIp: '127.0.0.1' },
     });
     expect(NetworkingConfig?.EndpointsConfig?.net).toEqual({
       Aliases: ['called'],

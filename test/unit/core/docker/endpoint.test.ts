@@ -61,7 +61,7 @@ test('a Swarm is looked for among all contexts, whichever of its machines the se
   const found = await resolve({ setting: 'swarm:two' });
   expect(found).toMatchObject({ id: 'swarm:ssh://two', name: 'swarm:two' });
   const standard = `unix://${join(home, 'docker.sock')}`;
-  expect(found.members?.map(({ host }) => host)).toEqual(['ssh://two', standard, 'ssh://one']);
+  expect(found.swarmCandidates?.map(({ host }) => host)).toEqual(['ssh://two', standard, 'ssh://one']);
 
   expect(isSameEngineEndpoint(found, await resolve({ setting: 'swarm:two' }))).toBe(true);
   writeContext('three', { Host: 'ssh://three' });
@@ -168,8 +168,8 @@ test('contexts are listed from DOCKER_CONFIG; broken ones are left out', async (
   writeFileSync(join(config, 'contexts/meta/junk/meta.json'), 'no json');
   writeFileSync(join(config, 'config.json'), '{"currentContext":"b"}');
   expect(await listDockerContexts({ DOCKER_CONFIG: config }, home)).toEqual([
-    { name: 'a', host: 'unix:///a.sock', description: 'the a', current: false },
-    { name: 'b', host: 'unix:///b.sock', description: 'the b', current: true },
+    { name: 'a', host: 'unix:///a.sock', description: 'the a', isCurrent: false },
+    { name: 'b', host: 'unix:///b.sock', description: 'the b', isCurrent: true },
   ]);
   expect(await listDockerContexts({}, home)).toEqual([]);
 });

@@ -58,7 +58,7 @@ export class FakeSwarm {
       const host = `unix://${join(this.#folder, name)}`;
       return { id: host, name, host, source: 'setting' };
     };
-    return { ...of(first), members: [of(first), ...others.map(of)] };
+    return { ...of(first), swarmCandidates: [of(first), ...others.map(of)] };
   }
 
   connect(first: string, ...others: string[]): Engine {

@@ -10,7 +10,7 @@ import {
   listTopologyContainers,
 } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { readLeasePins } from '../../../../src/core/docker/records/run-pins';
+import { readRunMarkerContainers } from '../../../../src/core/docker/records/run-pins';
 import {
   buildNodeLabels,
   LABEL,
@@ -99,7 +99,7 @@ afterAll(async () => {
 
 test('a container that has a topology’s labels from its image alone belongs to no topology', async () => {
   const rows = await listAllContainers(engine);
-  expect(rows.map(({ facts, labels }) => [facts.id, labels?.topology])).toEqual([
+  expect(rows.map(({ facts, nodeLabels: labels }) => [facts.id, labels?.topology])).toEqual([
     ['node', node.topology],
     ['stray', undefined],
     ['remade', 'other'],
@@ -112,7 +112,9 @@ test('a node has no label of helpers from its image, and a container is no helpe
   const made = { ...images.posing, ...ofNode };
   expect(withoutInheritedLabels(made, images.posing ?? {})).toEqual(ofNode);
   await engine.ping(new AbortController().signal);
-  expect([...(await readLeasePins(engine))].map(([topology, { state }]) => `${topology}: ${state}`)).toEqual([
+  expect(
+    [...(await readRunMarkerContainers(engine))].map(([topology, { state }]) => `${topology}: ${state}`),
+  ).toEqual([
     'of ended: disconnected',
     'of killed: disconnected',
     'of at work: connected',

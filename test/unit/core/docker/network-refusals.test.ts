@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { createEngineClient } from '../../../../src/core/docker/connect-engine';
-import { allowsFixedAddress } from '../../../../src/core/docker/containers/helper-container';
+import { allowsStaticAddress } from '../../../../src/core/docker/containers/helper-container';
 import { connectNetwork, createTopologyNetwork } from '../../../../src/core/docker/networks/networks';
 
 /** Stands in for Docker 29 and Podman 5: refuses requests in their words, and otherwise agrees. */
@@ -35,11 +35,11 @@ const BRIDGE = { name: 'bridge', address: '172.17.0.9' };
 test('Docker 29 allows no fixed address in its default network', async () => {
   const refusal = 'user-specified IP address is supported on user-defined networks only';
   const engine = await engineThatRefuses((request) => request.includes('IPv4Address') && refusal);
-  expect(await allowsFixedAddress(engine, 'redis', BRIDGE)).toBe(false);
+  expect(await allowsStaticAddress(engine, 'redis', BRIDGE)).toBe(false);
 });
 
 test('a refusal that has nothing to do with the address does not rule it out', async () => {
-  expect(await allowsFixedAddress(await engineThatRefuses(alreadyConnected), 'redis', BRIDGE)).toBe(true);
+  expect(await allowsStaticAddress(await engineThatRefuses(alreadyConnected), 'redis', BRIDGE)).toBe(true);
 });
 
 test('a refused connection is no error only if the container is in the network', async () => {

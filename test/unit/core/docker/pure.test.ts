@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sshArguments } from '../../../../src/core/docker/connection/ssh-stream';
-import { parseContainerRow } from '../../../../src/core/docker/containers/container-row';
+import { parseContainerSummary } from '../../../../src/core/docker/containers/container-row';
 import { runWithTimeout, TimedOut } from '../../../../src/core/docker/engine';
 import { parseEngineEvent } from '../../../../src/core/docker/events';
 import { tunnelScript } from '../../../../src/core/docker/exec/exec';
@@ -85,18 +85,18 @@ test('Docker and Podman events are parsed, and arbitrary input gives no event', 
 });
 
 test('an entry of the list that lacks everything but an id is still a row', () => {
-  const row = parseContainerRow({ Id: 'abcdef', Created: 1, State: 'odd', Status: '' } as Parameters<
-    typeof parseContainerRow
+  const row = parseContainerSummary({ Id: 'abcdef', Created: 1, State: 'odd', Status: '' } as Parameters<
+    typeof parseContainerSummary
   >[0]);
-  expect(row).toMatchObject({ labels: undefined, createdAt: 1000 });
+  expect(row).toMatchObject({ nodeLabels: undefined, createdAt: 1000 });
   expect(row.rawLabels).toEqual({});
   expect(row.facts).toMatchObject({ name: 'abcdef', state: 'dead', ip: undefined, publishedPort: undefined });
 });
 
 test('Podman’s container states are read as their Docker equivalents', () => {
   const stateOf = (State: string) =>
-    parseContainerRow({ Id: 'abcdef', Created: 1, State } as Parameters<typeof parseContainerRow>[0]).facts
-      .state;
+    parseContainerSummary({ Id: 'abcdef', Created: 1, State } as Parameters<typeof parseContainerSummary>[0])
+      .facts.state;
   expect(['configured', 'initialized', 'stopping', 'stopped'].map(stateOf)).toEqual([
     'created',
     'created',
@@ -107,14 +107,14 @@ test('Podman’s container states are read as their Docker equivalents', () => {
 
 test('a running container that was disconnected from its only network is cut off from it', () => {
   const cutOffFrom = (NetworkMode: string, Networks: object | undefined, State = 'running') =>
-    parseContainerRow({
+    parseContainerSummary({
       Id: 'abcdef',
       Created: 1,
       State,
       Status: '',
       HostConfig: { NetworkMode },
       NetworkSettings: Networks && { Networks },
-    } as Parameters<typeof parseContainerRow>[0]).facts.cutOffFrom;
+    } as Parameters<typeof parseContainerSummary>[0]).facts.disconnectedFromNetwork;
   expect(cutOffFrom('orders', {})).toBe('orders');
   expect(cutOffFrom('default', {})).toBe('bridge');
   expect(cutOffFrom('orders', { other: { IPAddress: '10.0.0.2' } })).toBeUndefined();
@@ -126,8 +126,8 @@ test('a running container that was disconnected from its only network is cut off
 
 test('an invalid name, image or address in the engine’s list is ignored', () => {
   const row = (change: object) =>
-    parseContainerRow({ Id: 'abcdef', Created: 1, State: 'running', Status: '', ...change } as Parameters<
-      typeof parseContainerRow
+    parseContainerSummary({ Id: 'abcdef', Created: 1, State: 'running', Status: '', ...change } as Parameters<
+      typeof parseContainerSummary
     >[0]).facts;
   // Who is linked to it calls it by names of his own.
   expect(row({ Names: ['/web/db', '/orders-7000'] }).name).toBe('orders-7000');

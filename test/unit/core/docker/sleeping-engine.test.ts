@@ -36,6 +36,6 @@ test('a local engine that is slow to wake up is waited for, and the user is told
     rmSync(folder, { recursive: true });
   });
   await app.monitor.connect();
-  expect(app.monitor.store.engine).toMatchObject({ kind: 'ready', version: '29.1.0' });
+  expect(app.monitor.store.engineStatus).toMatchObject({ kind: 'ready', version: '29.1.0' });
   expect(told).toEqual([expect.stringMatching(/Waiting up to 30 s .* waking up/)]);
 });

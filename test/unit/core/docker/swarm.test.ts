@@ -24,15 +24,16 @@ const ping = (engine: Engine): Promise<void> => engine.ping(new AbortController(
 
 const containers = async (engine: Engine) =>
   (await listAllContainers(engine)).map(
-    ({ facts }) => `${facts.name}${facts.machineIsAway ? ' (away)' : ''}`,
+    ({ facts }) => `${facts.name}${facts.isMachineUnreachable ? ' (away)' : ''}`,
   );
 
-const absent = ({ absentMachines }: Engine) => absentMachines.map(({ name, state }) => `${name}: ${state}`);
+const absent = ({ unreachableMachines: absentMachines }: Engine) =>
+  absentMachines.map(({ name, state }) => `${name}: ${state}`);
 
 test('machines without an engine are known by name, and why they have none', async () => {
   const engine = swarm.connect('one', 'two', 'three');
   await ping(engine);
-  expect(engine.machines).toEqual(['one', 'two']);
+  expect(engine.respondingMachineNames).toEqual(['one', 'two']);
   expect(absent(engine)).toEqual(['three: unreachable']);
   swarm.down.add('three');
   const later = swarm.connect('one');
@@ -60,15 +61,15 @@ test('a machine that was down is used when it is back', async () => {
   const changed = new Promise<void>((resolve) => engine.onMachinesChange(resolve));
   vi.advanceTimersByTime(10_000);
   await changed;
-  expect(engine.members.map(({ name }) => name)).toEqual(['one', 'two', 'three']);
-  expect(engine.machines).toEqual(['one', 'three', 'two']);
+  expect(engine.memberEngines.map(({ name }) => name)).toEqual(['one', 'two', 'three']);
+  expect(engine.respondingMachineNames).toEqual(['one', 'three', 'two']);
   expect(absent(engine)).toEqual([]);
 });
 
 test('if the chosen machine is away, a manager that lists it leads to its Swarm', async () => {
   const engine = swarm.connect('three', 'two', 'one');
   await ping(engine);
-  expect(engine.machines).toEqual(['one', 'two']);
+  expect(engine.respondingMachineNames).toEqual(['one', 'two']);
   await expect(ping(swarm.connect('elsewhere', 'two', 'one'))).rejects.toMatchObject({ code: 'ENOENT' });
   // Workers do not know the other machines.
   await expect(ping(swarm.connect('three', 'two'))).rejects.toMatchObject({ code: 'ENOENT' });
@@ -106,7 +107,7 @@ test('a doubted machine is away only if it does not reply, and is back as soon a
   await ping(engine);
   engine.markMachineUnresponsive('two');
   expect(await containers(engine)).toEqual(['one', 'two']);
-  expect(engine.machines).toEqual(['one', 'two']);
+  expect(engine.respondingMachineNames).toEqual(['one', 'two']);
 
   swarm.silent.add('two');
   const began = performance.now();

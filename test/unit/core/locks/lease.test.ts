@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { toEngineFailure } from '../../../../src/core/docker/engine-errors';
-import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../../../src/core/locks/lease';
+import { type Lease, LeaseLostError, LeaseTakenError, takeLease } from '../../../../src/core/locks/lease';
 import { Failure } from '../../../../src/core/model/failure';
 import type { Text } from '../../../../src/core/model/text';
 import { setTimeoutScale, setTimeoutScaleFromEnvironment } from '../../../../src/core/time-limits';
@@ -78,7 +78,7 @@ test('a prune does not take the lease from a holder that renews it, unless anoth
   expect(await proof()).toBeUndefined();
   volumes.clear();
   volumes.set('of another', {});
-  expect(await proof()).toBeInstanceOf(LeaseLost);
+  expect(await proof()).toBeInstanceOf(LeaseLostError);
 });
 
 /** What follows is done by a process with this factor for its time limits. */
@@ -161,8 +161,8 @@ async function live(
         await sleep(delay());
       }
     } catch (error) {
-      if (error instanceof LeaseTaken) outcome.refused++;
-      else if (error instanceof LeaseLost) outcome.lost++;
+      if (error instanceof LeaseTakenError) outcome.refused++;
+      else if (error instanceof LeaseLostError) outcome.lost++;
       // Two delays in a row are more than an engine is given to answer; what was asked for happens all the same.
       else if (!(error instanceof Failure)) throw error;
     }

@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 import { aclCommandsToMatch, parseAclList } from '../../../../src/core/model/config/server-settings';
 import { render } from '../../../../src/core/model/text';
 import {
-  describeAccessLosses,
-  type FailoverParticipant,
+  describeClientsLosingAccess,
+  type FailoverNodeSettings,
 } from '../../../../src/topologies/failover/readiness';
 
 const DEFAULT = 'user default on nopass ~* &* +@all';
 const READER = 'user reader on #ab role=reader -@all';
 
-const server = (...lines: string[]): FailoverParticipant => ({
+const server = (...lines: string[]): FailoverNodeSettings => ({
   name: 'b',
   config: undefined,
   users: parseAclList([DEFAULT, ...lines]),
@@ -39,7 +39,10 @@ test.each([
 ])(
   'a failover to a replica with %s warns of lost access only if the user has fewer rights there',
   (_, lines, count) => {
-    const losses = describeAccessLosses(server('role reader ~* -@all +@read', READER), server(...lines));
+    const losses = describeClientsLosingAccess(
+      server('role reader ~* -@all +@read', READER),
+      server(...lines),
+    );
     expect(losses.map((loss) => render(loss))).toEqual(
       Array(count).fill(
         'Clients that log in as reader may lose access, because that user has different permissions on b.',

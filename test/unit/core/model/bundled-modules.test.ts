@@ -10,7 +10,7 @@ import {
   loadModuleLinesOf,
   moduleCleanupEntryPoint,
   modulePathsIn,
-  parseScriptedStart,
+  parseScriptedServerCommand,
   withoutBundledModules,
 } from '../../../../src/core/model/config/bundled-modules';
 
@@ -31,7 +31,7 @@ test.each<[string, string[], string | undefined]>([
   ],
   ['no script', ['redis-server', '/data/redis.conf'], undefined],
 ])('the configuration file is found only in a start through a script: %s', (_, command, file) => {
-  expect(parseScriptedStart(command)?.configFile).toBe(file);
+  expect(parseScriptedServerCommand(command)?.configFile).toBe(file);
 });
 
 test.each<[string, string, string[]]>([
@@ -60,11 +60,13 @@ loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so
 
 test('some entry points avoid duplicates by themselves: ours, and that of newer Valkey images', () => {
   const ours = moduleCleanupEntryPoint(['docker-entrypoint.sh'], {
-    from: FROM,
+    modulePaths: FROM,
     configFile: '/data/redis.conf',
   });
   expect(
-    parseScriptedStart([...ours, 'redis-server', '/data/redis.conf'])?.scripts.some(handlesDuplicateModules),
+    parseScriptedServerCommand([...ours, 'redis-server', '/data/redis.conf'])?.scripts.some(
+      handlesDuplicateModules,
+    ),
   ).toBe(true);
   expect(handlesDuplicateModules('grep "loadmodule $m" "$CONFIG" || ARGS="$ARGS --loadmodule $m"')).toBe(
     true,
@@ -86,7 +88,10 @@ test('only the lines of bundled modules are removed from a configuration file, b
   try {
     const configFile = join(folder, 'redis.conf');
     writeFileSync(configFile, conf, { mode: 0o600 });
-    const [program = '', ...args] = moduleCleanupEntryPoint(['printf', '%s|'], { from, configFile });
+    const [program = '', ...args] = moduleCleanupEntryPoint(['printf', '%s|'], {
+      modulePaths: from,
+      configFile,
+    });
     expect(execFileSync(program, [...args, 'the server', '"$1"'], { encoding: 'utf8' })).toBe(
       'the server|"$1"|',
     );

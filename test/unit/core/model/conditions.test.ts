@@ -19,7 +19,7 @@ import { applyRequestForFields } from '../../../../src/topologies/apply/requeste
 import { buildExportBlueprint } from '../../../../src/topologies/export/blueprint';
 import { currentSpecOf, intendedSpec } from '../../../../src/topologies/export/current-spec';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
-import { proposeAddition, proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
+import { proposeNodeAddition, proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
@@ -33,13 +33,13 @@ function stopped(number: number): NodeSnapshot {
 const removed = (number: number): MissingNode => ({
   ...observed(number, { kind: 'pending' }),
   container: undefined,
-  remains: { containerName: `n${number}`, volumeName: `n${number}-data`, machine: undefined },
+  leftoverVolume: { containerName: `n${number}`, volumeName: `n${number}-data`, machine: undefined },
 });
 
 const lacking = (found: TopologySnapshot, ...numbers: number[]): TopologySnapshot => ({
   ...found,
   spec,
-  missing: { nodes: numbers.map(removed), network: false, holder: false },
+  missingParts: { nodes: numbers.map(removed), isNetworkMissing: false, isNetworkHolderMissing: false },
 });
 
 const pruned = lacking(topology('replication', [], 'partial'), 0, 1, 2);
@@ -50,9 +50,12 @@ test.each<[string, () => unknown]>([
   ['failover', () => proposeFailover(app, pruned)],
   ['drill', () => proposeDrill(app, pruned, {})],
   ['reshard', () => proposeReshard(app, pruned, { how: 'rebalance' })],
-  ['addition', () => proposeAddition(app, pruned, { kind: 'replica' })],
+  ['addition', () => proposeNodeAddition(app, pruned, { kind: 'replica' })],
   ['removal', () => proposeNodeRemovals(app, pruned, 'n1', undefined)],
-  ['apply', () => proposeApply(app, pruned, applyRequestForFields({}), { signal: NEVER_ABORTED, step() {} })],
+  [
+    'apply',
+    () => proposeApply(app, pruned, applyRequestForFields({}), { signal: NEVER_ABORTED, reportStep() {} }),
+  ],
 ])('every entry point gets the same refusal: %s', async (_, propose) => {
   await expect(async () => propose()).rejects.toMatchObject({
     message: 't has no containers; only its volumes are left',
@@ -87,7 +90,7 @@ test('nodes that were never connected are exported with the roles that they were
   const server = parseServerVersion('Redis server v=8.0.2');
   const blueprint = buildExportBlueprint(
     { ...topology('replication', nodes, 'incomplete'), spec },
-    { server: requireTopologyExists(server), password: false },
+    { serverVersion: requireTopologyExists(server), requiresPassword: false },
   );
   expect(blueprint.nodes.map(({ role, master }) => [role, master])).toEqual([
     ['master', undefined],

@@ -22,7 +22,7 @@ test('a setting that a file has under its old name was not changed at run time',
 });
 
 test('a change finds the name that Valkey writes, and keeps comments, empty lines and every byte', () => {
-  const change = { remove: ['masterauth'], add: ['masterauth \xc3\xa0'] };
+  const change = { directivesToRemove: ['masterauth'], linesToAdd: ['masterauth \xc3\xa0'] };
   expect(applyConfigChange('# masterauth\n\nprimaryauth old\nport 1\n', change)).toBe(
     '# masterauth\n\nport 1\nmasterauth \xc3\xa0\n',
   );

@@ -4,7 +4,7 @@ import { describeDifference } from '../../../../src/topologies/apply/apply-plan'
 import { localize } from '../../../../src/ui/core/localize';
 
 const difference = (field: string, from: string, to: string): Text =>
-  describeDifference({ field, from, to, inPlace: true });
+  describeDifference({ field, from, to, canChangeInPlace: true });
 
 test('the editor names a setting as its wizard does, also when stored, and others as a file does', () => {
   const changed = text('Changed {0} ({1})', 'shop', difference('maxmemoryMb', '', '64'));

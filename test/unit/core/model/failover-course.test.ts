@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
-import type { NodeAnswer, NodeSnapshot, SentinelView } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult, SentinelView } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
@@ -10,16 +10,16 @@ const told = (nodes: readonly NodeSnapshot[], shape: 'sentinel' | 'cluster') =>
     done: stages.filter((s) => s.state === 'done').length,
     now: stages
       .filter((s) => s.state === 'now')
-      .map((s) => [s.what, s.detail].map((t) => t && render(t)).join(': ')),
+      .map((s) => [s.title, s.detail].map((t) => t && render(t)).join(': ')),
   }));
 
 describe('of sentinels', () => {
-  const group = (views: readonly Partial<SentinelView>[], promoted: NodeAnswer = replica(0)) =>
+  const group = (views: readonly Partial<SentinelView>[], promoted: PollResult = replica(0)) =>
     told(
       [
         observed(0, { kind: 'notRunning', since: 1 }),
         observed(1, promoted),
-        ...views.map((v, i) => observed(2 + i, sentinel(v), { intended: 'sentinel', shard: undefined })),
+        ...views.map((v, i) => observed(2 + i, sentinel(v), { intendedRole: 'sentinel', shard: undefined })),
       ],
       'sentinel',
     );
@@ -44,7 +44,7 @@ describe('of sentinels', () => {
     expect(group([{ ...down, failoverState }, down, {}])).toEqual([{ of: 'n0', done, now: [now] }]);
   });
   test('the other replicas are counted, and the new master is named', () => {
-    const seen = { ip: '10.0.0.3', port: 6380, runId: 'r', linkOk: true, offset: 1 };
+    const seen = { ip: '10.0.0.3', port: 6380, runId: 'r', isMasterLinkUp: true, offset: 1 };
     const replicas = ['promoted', 'reconf_done', 'reconf_sent'].map((f) => ({
       ...seen,
       flags: ['slave', f],

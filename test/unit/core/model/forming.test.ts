@@ -4,9 +4,9 @@ import { type ClusterSpec, defaultSpec } from '../../../../src/core/model/spec';
 import {
   clusterFormationConfigLines,
   commandsAfterClusterFormation,
+  initialNodesConfLines,
   mastersStartAsReplicas,
   type NodesConfLine,
-  newClusterLines,
   nodesConfText,
 } from '../../../../src/topologies/server-config/cluster-config';
 
@@ -53,7 +53,7 @@ function planned(masters: number): NodesConfLine[] {
     role: i % 2 === 0 ? ('master' as const) : ('replica' as const),
   }));
   let ids = 0;
-  return newClusterLines(members, masters, () => hex(++ids));
+  return initialNodesConfLines(members, masters, () => hex(++ids));
 }
 
 test.each([

@@ -122,7 +122,7 @@ describe('containers', () => {
 describe('sentinel', () => {
   const data = [observed(0, master(1, [[1, 1]])), observed(1, replica(0))];
   const s = (number: number, change = {}) =>
-    observed(number, sentinel(change), { intended: 'sentinel', shard: undefined });
+    observed(number, sentinel(change), { intendedRole: 'sentinel', shard: undefined });
   test('sentinels that all agree on the master are ok', () => {
     expect(says(topology('sentinel', [...data, s(2), s(3), s(4)]))).toBe(
       'ok: n0 is master; 1 of 1 replicas in sync; 3 of 3 sentinels agree',
@@ -137,9 +137,9 @@ describe('sentinel', () => {
   test('no quorum is an error in the sentinel’s own words', () => {
     const t = topology('sentinel', [
       ...data,
-      s(2, { quorumVerdict: 'NOQUORUM 1 usable Sentinels.' }),
-      observed(3, stopped, { ...exited, intended: 'sentinel' }),
-      observed(4, stopped, { ...exited, intended: 'sentinel' }),
+      s(2, { ckquorumReply: 'NOQUORUM 1 usable Sentinels.' }),
+      observed(3, stopped, { ...exited, intendedRole: 'sentinel' }),
+      observed(4, stopped, { ...exited, intendedRole: 'sentinel' }),
     ]);
     expect(says(t)).toMatch(/^error: .*n2: NOQUORUM 1 usable Sentinels\./);
   });
@@ -153,7 +153,7 @@ describe('cluster', () => {
     topology('cluster', [
       observed(0, master(1, [[1, 1]], view('a', owners, masters)), shard(0)),
       observed(1, replica(0, 'up', view('c', owners, masters)), shard(0)),
-      observed(2, master(1, [], view('b', changed, masters)), { ...shard(1), intended: 'master' }),
+      observed(2, master(1, [], view('b', changed, masters)), { ...shard(1), intendedRole: 'master' }),
     ]);
   test('a master without a replica is a warning, unless the user created the cluster that way', () => {
     expect(says({ ...make(), origin: 'discovered' })).toBe(
@@ -173,7 +173,7 @@ describe('cluster', () => {
   });
   test('a master that does not answer leaves its slots unserved, whatever others remember', () => {
     const t = make();
-    const nodes = t.nodes.map((n) => (n.index === 2 ? { ...n, answer: unreachable } : n));
+    const nodes = t.nodes.map((n) => (n.index === 2 ? { ...n, pollResult: unreachable } : n));
     expect(says({ ...t, nodes })).toMatch(
       /^error: 8192 of 16384 slots are not served: 8192–16383; n2: not responding/,
     );

@@ -3,8 +3,8 @@ import { render } from '../../../../src/core/model/text';
 import {
   findStartupError,
   hasLoggedFatalError,
-  hasRejectedSnapshot,
-  snapshotLoadFailure,
+  hasRejectedRdb,
+  rdbLoadFailure,
 } from '../../../../src/topologies/nodes/load-failure';
 
 const logged = (...entries: string[]): string =>
@@ -25,7 +25,7 @@ test('the reason for an exit is a warning, not the banner of a module', () => {
       "#  >>> 'maxmemory-polcy allkeys-lru'",
       '# Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting',
     );
-  const { why } = snapshotLoadFailure('node', 'redis:8', output);
+  const { why } = rdbLoadFailure('node', 'redis:8', output);
   expect(why).toContain('maxmemory-polcy');
   expect(why).not.toContain('<');
 });
@@ -41,7 +41,7 @@ test('a crash is called one, instead of quoting the end of its report', () => {
     '=== REDIS BUG REPORT END. Make sure to include from START to END. ===',
     '  Suspect RAM error? Use redis-server --test-memory to verify it.',
   ].join('\n');
-  expect(snapshotLoadFailure('node', 'redis:8', output).why).toBe('the server crashed');
+  expect(rdbLoadFailure('node', 'redis:8', output).why).toBe('the server crashed');
 });
 
 test.each([
@@ -59,7 +59,7 @@ test.each([
   ['Wrong signature trying to load DB from file', 'needs Valkey 9.2 or later'],
 ])('"%s" is explained', (message, advice) => {
   const output = logged(`# ${message}`, '# Fatal error loading the DB, check server logs. Exiting.');
-  const { why, next } = snapshotLoadFailure('node', 'valkey/valkey:9', output);
+  const { why, next } = rdbLoadFailure('node', 'valkey/valkey:9', output);
   expect(why).toBe(message);
   expect(next && render(next)).toContain(advice);
 });
@@ -75,5 +75,5 @@ test.each([
   [`${INTERNAL} Short read. Failure loading rdb format from socket, resuming operation.`, false, false],
 ])('after “%s”, the server is lost: %s; more of the file would not help: %s', (line, isLost, isFinal) => {
   const output = BANNERS + logged(line);
-  expect([hasLoggedFatalError(output), hasRejectedSnapshot(output)]).toEqual([isLost, isFinal]);
+  expect([hasLoggedFatalError(output), hasRejectedRdb(output)]).toEqual([isLost, isFinal]);
 });

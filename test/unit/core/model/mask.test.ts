@@ -119,10 +119,10 @@ const container = {
 const inspected = (found: Partial<InspectedContainer>, more: Partial<NodeReportDetails> = {}) =>
   renderMarkdown(
     nodeReportDocument(node, topology, {
-      at: 0,
+      readAt: 0,
       container: { kind: 'known', value: { ...container, ...found } },
       server: { kind: 'unknown', why: text('not asked') },
-      file: undefined,
+      configFile: undefined,
       ...more,
     }),
     (words) => render(words),
@@ -132,7 +132,9 @@ const inspected = (found: Partial<InspectedContainer>, more: Partial<NodeReportD
 const findings = (said: string) => {
   const t = changed(topology, {
     n1: (n) =>
-      withEvidence({ linkError: said })(answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 }))(n)),
+      withEvidence({ linkError: said })(
+        answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: 9 }))(n),
+      ),
   });
   return { t, found: evaluateRulesWithoutDelay(t, 1) };
 };
@@ -155,7 +157,7 @@ const commandLine = new CliOutput({ json: false, verbose: true });
 /** Every way on which words that others wrote leave us. */
 const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>> = {
   'Inspect: the configuration file': (said) =>
-    inspected({}, { file: { path: '/data/redis.conf', content: said } }),
+    inspected({}, { configFile: { path: '/data/redis.conf', content: said } }),
   'Inspect: the command, one argument a word': (said) => inspected({ Args: shellWords(said) }),
   'Inspect: the command, as a script': (said) => inspected({ Path: 'sh', Args: ['-c', said] }),
   'Inspect: what the engine says': (said) => inspected({ State: { ...container.State, Error: said } }),
@@ -168,7 +170,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
     ),
   'Copy Diagnostics': (said) => {
     const { t, found } = findings('');
-    const evidence = [{ node: 'n1', words: said }];
+    const evidence = [{ node: 'n1', content: said }];
     return renderDiagnosisMarkdown(
       t,
       found.map((f) => ({ ...f, evidence })),
@@ -201,7 +203,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
     const sent = Readable.from(`${said}\n`.match(/.{1,9}/gs) ?? []);
     const engine = { docker: { getContainer: () => ({ logs: async () => sent }) } } as unknown as Engine;
     const exited = { ...node, container: { ...requireContainer(node), state: 'exited' as const } };
-    const monitor = offlineMonitor({ connect: async () => engine, relist: async () => {} });
+    const monitor = offlineMonitor({ connect: async () => engine, relistTopologies: async () => {} });
     monitor.store.setTopologies([{ ...topology, nodes: [exited] }]);
     new NodeLogChannels(engineLogSource(monitor), silentLog).show(node.id);
     const shown = () => outputChannels.at(-1)?.text ?? '';
@@ -224,7 +226,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   'why a configuration line is refused': (said) => {
     const [problem] = specProblems(withLine(said), []);
     expect(problem).toMatchObject({ severity: 'error', field: 'extraConfig' });
-    return problem ? render(problem.what) : '';
+    return problem ? render(problem.message) : '';
   },
 };
 

@@ -67,9 +67,9 @@ describe('INFO', () => {
     expect(parseServerFacts(master)).toMatchObject({
       product: 'valkey',
       version: '9.1.2',
-      keys: 7,
+      keyCount: 7,
       runId: 'abc',
-      loading: false,
+      isLoading: false,
     });
   });
   test('memory and uptime that a server leaves out are unknown, not zero', () => {
@@ -95,7 +95,7 @@ describe('INFO', () => {
     );
     expect(parseReplicationFacts(info)).toMatchObject({
       role: 'replica',
-      link: 'down',
+      linkStatus: 'down',
       linkDownSeconds: 12,
       lastIoSeconds: undefined,
       readOnly: true,
@@ -109,15 +109,15 @@ describe('INFO', () => {
     const info = parseInfo(
       `role:slave\nmaster_link_status:down\r\nmaster_sync_in_progress:1\r\nmaster_sync_${fields}\r\n`,
     );
-    expect(parseReplicationFacts(info)).toMatchObject({ syncInProgress: true, sync });
+    expect(parseReplicationFacts(info)).toMatchObject({ syncInProgress: true, fullSyncProgress: sync });
   });
   test('gives the former replication id and where it ended, if there is one', () => {
     const second = (id: string, offset: number) =>
       parseReplicationFacts(
         parseInfo(`role:master\r\nmaster_replid2:${id}\r\nsecond_repl_offset:${offset}\r\n`),
       );
-    expect(second('0'.repeat(40), -1)).toMatchObject({ former: undefined });
-    expect(second(id('b'), 1234)).toMatchObject({ former: { id: id('b'), until: 1234 } });
+    expect(second('0'.repeat(40), -1)).toMatchObject({ formerHistory: undefined });
+    expect(second(id('b'), 1234)).toMatchObject({ formerHistory: { id: id('b'), endOffset: 1234 } });
   });
 });
 
@@ -170,8 +170,8 @@ describe('SENTINEL', () => {
       downForMs: 1200,
       failoverState: 'wait_start',
     });
-    expect(view.replicas).toMatchObject([{ port: 6380, linkOk: true, offset: 5 }]);
-    expect(view.otherSentinels).toMatchObject([{ port: 26380, lastHelloMs: 812 }]);
+    expect(view.replicas).toMatchObject([{ port: 6380, isMasterLinkUp: true, offset: 5 }]);
+    expect(view.otherSentinels).toMatchObject([{ port: 26380, msSinceLastHello: 812 }]);
   });
   test('a reply that is not a list of fields gives undefined', () =>
     expect(flatReplyToMap('OK')).toBeUndefined());

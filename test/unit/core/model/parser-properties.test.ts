@@ -35,7 +35,7 @@ test('INFO gives the replicas and the keys of all databases, whatever other fiel
     ];
     const info = parseInfo(lines.join(end));
     expect(parseReplicationFacts(info)).toMatchObject({ role: 'master', replicas });
-    expect(parseServerFacts(info).keys).toBe(databases.reduce((sum, keys) => sum + keys, 0));
+    expect(parseServerFacts(info).keyCount).toBe(databases.reduce((sum, keys) => sum + keys, 0));
   });
 });
 
@@ -105,10 +105,10 @@ test('a configuration reads the same in any case and spacing, and the last of re
     ];
     expect(parseServerConfiguration(lines.map((line) => line.join(gap)).join(end))).toMatchObject({
       port: given.port,
-      follows: { ip: given.host, port: given.port },
+      replicaOf: { ip: given.host, port: given.port },
       login: { password: given.password },
-      clusterFile: 'nodes.conf',
-      monitors: [{ name: 'MyMaster', ip: given.host, port: given.port }],
+      clusterConfigFile: 'nodes.conf',
+      monitoredMasters: [{ name: 'MyMaster', ip: given.host, port: given.port }],
     });
   });
 });

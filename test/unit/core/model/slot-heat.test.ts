@@ -7,7 +7,7 @@ import {
   supportsSlotStats,
   UNKNOWN_SLOT_VALUE,
 } from '../../../../src/core/model/slots/slot-stats';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { parsePageCall } from '../../../../src/protocol-calls';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -66,7 +66,7 @@ test('the hottest slots are listed highest first, without idle or unknown ones',
 
 describe('which servers count per slot', () => {
   const clusterOf = (product: 'redis' | 'valkey', version: string): TopologySnapshot => {
-    const answer = master() as Extract<NodeAnswer, { kind: 'data' }>;
+    const answer = master() as Extract<PollResult, { kind: 'data' }>;
     const server = { ...answer.server, product, version };
     return topology('cluster', [observed(0, { ...answer, server })]);
   };
@@ -87,15 +87,15 @@ describe('which servers count per slot', () => {
 
 test('a malformed message with slot statistics is refused', () => {
   const numbers = new Array(16384).fill(0);
-  const silent = [{ node: 'a', why: 'b' }];
-  expect(isSlotStats({ at: 1, metrics: { keys: numbers }, silent })).toBe(true);
+  const mastersWithoutStats = [{ node: 'a', why: 'b' }];
+  expect(isSlotStats({ at: 1, metrics: { keys: numbers }, mastersWithoutStats })).toBe(true);
   for (const broken of [
     undefined,
     {},
-    { at: 1, metrics: { keys: [1] }, silent },
-    { at: 1, metrics: { heat: numbers }, silent },
-    { at: 1, metrics: {}, silent: [null] },
-    { at: 1, metrics: { keys: [...numbers.slice(1), 'x'] }, silent },
+    { at: 1, metrics: { keys: [1] }, mastersWithoutStats },
+    { at: 1, metrics: { heat: numbers }, mastersWithoutStats },
+    { at: 1, metrics: {}, mastersWithoutStats: [null] },
+    { at: 1, metrics: { keys: [...numbers.slice(1), 'x'] }, mastersWithoutStats },
   ]) {
     expect(isSlotStats(broken)).toBe(false);
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isSnapshotLeftBySync } from '../../../../src/topologies/data-files/sync-snapshot';
+import { isRdbLeftBySync } from '../../../../src/topologies/data-files/sync-snapshot';
 
 function snapshot(time: string): Buffer {
   const seconds = Buffer.alloc(4);
@@ -22,6 +22,6 @@ test.each([
   'after %j at 07:00:00, a snapshot from %s is left by a synchronization: %s',
   (messages, time, expected) => {
     const log = messages.map((message) => `1:M 28 Dec 2026 07:00:00.123 * ${message}\n`).join('');
-    expect(isSnapshotLeftBySync(snapshot(time), log)).toBe(expected);
+    expect(isRdbLeftBySync(snapshot(time), log)).toBe(expected);
   },
 );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import type { ContainerSummary } from '../../../../src/core/docker/containers/container-row';
 import type { ContainerState } from '../../../../src/core/model/snapshot';
 import { ContainerExitTracker } from '../../../../src/core/monitor/listing/container-exits';
 
@@ -10,9 +10,10 @@ const event = (action: string, containerId = 'a') => ({
   at: 0,
   ...(action === 'die' ? { exitCode: 137 } : {}),
 });
-const row = (id: string, state: ContainerState): ContainerRow =>
-  ({ facts: { id, name: id, state, status: `listed as ${state}` } }) as ContainerRow;
-const states = (rows: readonly ContainerRow[]) => rows.map(({ facts }) => `${facts.state}: ${facts.status}`);
+const row = (id: string, state: ContainerState): ContainerSummary =>
+  ({ facts: { id, name: id, state, status: `listed as ${state}` } }) as ContainerSummary;
+const states = (rows: readonly ContainerSummary[]) =>
+  rows.map(({ facts }) => `${facts.state}: ${facts.status}`);
 
 test('a container with a die event is shown as exited until the engine’s list catches up', () => {
   const exits = new ContainerExitTracker();

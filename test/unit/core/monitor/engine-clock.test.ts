@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import { buildNodeLabels } from '../../../../src/core/stored/labels';
-import { createMonitor } from '../../../../src/features';
+import { createEngineMonitor } from '../../../../src/features';
 
 const MINUTE_MS = 60_000;
 
@@ -41,7 +41,7 @@ async function statesOn(aheadMs: number, ageMs: number): Promise<Record<string, 
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
   const host = `unix://${join(folder, 's')}`;
-  const monitor = createMonitor({
+  const monitor = createEngineMonitor({
     endpoint: async () => ({ id: host, name: 'off', host, source: 'setting' }),
     log: silentLog,
   });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { mergeWithPreviousAnswer, pollIntervalMs } from '../../../../src/core/monitor/polling';
+import { mergeWithPreviousPollResult, pollIntervalMs } from '../../../../src/core/monitor/polling';
 import { cluster } from '../../../page/snapshots/cluster';
 
 const data = () => {
-  const answer = cluster().nodes[0]?.answer;
+  const answer = cluster().nodes[0]?.pollResult;
   if (answer?.kind !== 'data') throw new Error('no reply');
   return answer;
 };
@@ -12,7 +12,7 @@ test('a view of the cluster stays the same object while it says the same', () =>
   const before = data();
   const again = { ...data(), at: before.at + 1000 };
   expect(again.cluster).not.toBe(before.cluster);
-  const answer = mergeWithPreviousAnswer(again, before);
+  const answer = mergeWithPreviousPollResult(again, before);
   expect(answer).toMatchObject({ kind: 'data', at: before.at + 1000 });
   expect(answer.kind === 'data' && answer.cluster).toBe(before.cluster);
 });
@@ -21,13 +21,13 @@ test('a view that differs is the new one', () => {
   const before = data();
   const after = data();
   const moved = { ...after, cluster: after.cluster && { ...after.cluster, currentEpoch: 9 } };
-  expect(mergeWithPreviousAnswer(moved, before)).toBe(moved);
+  expect(mergeWithPreviousPollResult(moved, before)).toBe(moved);
 });
 
 test('a node that stays unreachable keeps the time of its first failure', () => {
   const silent = (since: number) => ({ kind: 'unreachable', since, cause: 'x', reason: 'timeout' }) as const;
-  expect(mergeWithPreviousAnswer(silent(9), silent(3))).toEqual(silent(3));
-  expect(mergeWithPreviousAnswer(silent(9), data())).toEqual(silent(9));
+  expect(mergeWithPreviousPollResult(silent(9), silent(3))).toEqual(silent(3));
+  expect(mergeWithPreviousPollResult(silent(9), data())).toEqual(silent(9));
 });
 
 test('rounds take longer above 50 nodes, up to the two seconds of a point in the charts', () => {

@@ -14,7 +14,7 @@ function delayAfter(events: { action: string; topology?: string }[], isLookedAt:
   const store = new TopologyStore();
   store.runningOperations.begin('old', text('Removing {0}', 'old'), { removesAll: true });
   const listing = new TopologyLister({ store, log: silentLog, viewers: { hasAny: isLookedAt } } as never);
-  const listed = vi.spyOn(listing, 'containers').mockResolvedValue();
+  const listed = vi.spyOn(listing, 'listContainers').mockResolvedValue();
   const start = Date.now();
   listing.completionTracker.creatingTopologyIds.add('new');
   for (const event of events)

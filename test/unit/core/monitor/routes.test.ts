@@ -1,17 +1,17 @@
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { directRoutesTo, type ServerTarget } from '../../../../src/core/redis/dial';
-import { RouteProofs } from '../../../../src/core/redis/route-proofs';
+import { VerifiedRoutes } from '../../../../src/core/redis/route-proofs';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 const published = { host: '127.0.0.1', port: 7000 };
 const at = (host: string): ServerTarget => ({
-  key: 'k',
+  routesKey: 'k',
   name: 'n',
-  published,
-  address: { host, port: 6379 },
+  publishedAddress: published,
+  containerAddress: { host, port: 6379 },
 });
 const stream = () => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
 
@@ -21,10 +21,10 @@ test('a container’s address is dialled only from within its network', { tags: 
 });
 
 test('a route is proven for as long as a connection over it stands, and a moment longer', async () => {
-  const proofs = new RouteProofs();
-  const isProven = () => directRoutesTo({ ...at('203.0.113.9'), routeProofs: proofs })[0]?.isProven;
+  const proofs = new VerifiedRoutes();
+  const isProven = () => directRoutesTo({ ...at('203.0.113.9'), verifiedRoutes: proofs })[0]?.isVerified;
   expect(isProven()).toBe(false);
-  proofs.markProven('k 127.0.0.1:7000');
+  proofs.markVerified('k 127.0.0.1:7000');
   const connection = stream();
   proofs.trackConnection('k 127.0.0.1:7000', connection);
   vi.advanceTimersByTime(60_000);
@@ -38,7 +38,7 @@ test('a route is proven for as long as a connection over it stands, and a moment
 });
 
 test('a failed route is not retried for a second, and concurrent connections wait for one search', async () => {
-  const proofs = new RouteProofs();
+  const proofs = new VerifiedRoutes();
   proofs.markFailed('r');
   expect(proofs.isDueForCheck('r')).toBe(false);
   vi.advanceTimersByTime(1000);

@@ -36,14 +36,14 @@ async function twoWindows() {
   const entry = { seeds: [{ host: '127.0.0.1', port }], tls: false, allowed: [] };
   const survey = await first.createAddressSurvey({ entry, logins: [{ password: 's3cret' }] });
   await first.add(survey);
-  const login = () => next.targetTo(`${survey.id}/127.0.0.1:${port}`)?.login?.();
+  const login = () => next.targetTo(`${survey.id}/127.0.0.1:${port}`)?.readLogin?.();
   return { next, id: survey.id, login, secrets, keyring, state: () => state };
 }
 
 test('the next window gets an address with its password, which is only in the secret storage', async () => {
   const { next, id, login, secrets, state } = await twoWindows();
   expect(state()).not.toContain('s3cret');
-  await next.relist();
+  await next.relistTopologies();
   expect(await login()).toEqual({ password: 's3cret' });
   await next.remove(id);
   expect([state(), secrets.size, next.store.topologies]).toEqual(['{}', 0, []]);

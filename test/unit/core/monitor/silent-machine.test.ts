@@ -5,8 +5,8 @@ import { silentLog } from '../../../../src/core/model/log';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
 import { ConnectionPool, type NodeConnection } from '../../../../src/core/redis/connection';
 import { DnsStallDetector } from '../../../../src/core/redis/dns-stall-detector';
-import { NoReply } from '../../../../src/core/redis/reply';
-import { createMonitor } from '../../../../src/features';
+import { NoReplyError } from '../../../../src/core/redis/reply';
+import { createEngineMonitor } from '../../../../src/features';
 import { FakeSwarm } from '../docker/fake-swarm';
 
 const INFO = 'redis_version:8.0.2\r\nrole:master\r\n';
@@ -19,21 +19,21 @@ const mute = new Set<string>();
 beforeEach(async () => {
   mute.clear();
   // The servers cannot be had here, and their containers have the names of their machines.
-  vi.spyOn(ConnectionPool.prototype, 'to').mockImplementation((key) => {
+  vi.spyOn(ConnectionPool.prototype, 'connectionTo').mockImplementation((key) => {
     const batch = async () => {
-      if (mute.has(key.split(':')[0] ?? '')) throw new NoReply('no reply within 1500 ms');
+      if (mute.has(key.split(':')[0] ?? '')) throw new NoReplyError('no reply within 1500 ms');
       return [INFO];
     };
     return {
-      batch,
-      dnsStallDetector: new DnsStallDetector({ key: '', name: '' }),
+      runAllSettled: batch,
+      dnsStallDetector: new DnsStallDetector({ routesKey: '', name: '' }),
     } as unknown as NodeConnection;
   });
   swarm = new FakeSwarm('one', 'two');
   await swarm.start('one');
   await swarm.start('two');
   const endpoint = async () => swarm.endpoint('one', 'two');
-  monitor = createMonitor({ endpoint, log: silentLog, intervalMs: () => 50 });
+  monitor = createEngineMonitor({ endpoint, log: silentLog, intervalMs: () => 50 });
   await monitor.connect();
   monitor.setViewing('test', 'all');
   await expect.poll(() => seen()).toEqual(['one: data', 'two: data']);
@@ -48,7 +48,10 @@ afterEach(async () => {
 const seen = () =>
   monitor.store.topologies
     .flatMap(({ nodes }) => nodes)
-    .map(({ name, answer, container }) => `${name}: ${container?.machineIsAway ? 'away' : answer.kind}`);
+    .map(
+      ({ name, pollResult, container }) =>
+        `${name}: ${container?.isMachineUnreachable ? 'away' : pollResult.kind}`,
+    );
 
 test('a machine is away as soon as neither its nodes nor its engine respond', {
   timeout: 20_000,

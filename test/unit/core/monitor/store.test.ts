@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import type { ContainerSummary } from '../../../../src/core/docker/containers/container-row';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { topologiesFromLabels } from '../../../../src/core/monitor/listing/topologies-from-labels';
 import { type StoreChange, TopologyStore } from '../../../../src/core/monitor/store';
@@ -15,15 +15,15 @@ test('the store tells just what changed, and never of a topology that is gone', 
   store.updateNodes('t', []);
   expect(seen).toEqual([{ kind: 'list' }, { kind: 'topology', id: 't', nodes: ['t/n0'] }]);
   expect(store.get('t')?.revision).toBe(2);
-  expect(store.findNode('t/n0')?.node.answer.kind).toBe('data');
+  expect(store.findNode('t/n0')?.node.pollResult.kind).toBe('data');
   stop();
   store.setTopologies([]);
   expect(seen.length).toBe(2);
 });
 
-const row = (change: Partial<ContainerRow['facts']> = {}): ContainerRow => ({
+const row = (change: Partial<ContainerSummary['facts']> = {}): ContainerSummary => ({
   facts: { ...observed(0, { kind: 'pending' }).container, ...change },
-  labels: {
+  nodeLabels: {
     topology: 't',
     name: 't',
     shape: 'replication',
@@ -39,7 +39,7 @@ const row = (change: Partial<ContainerRow['facts']> = {}): ContainerRow => ({
   addresses: [],
   ports: [],
   networks: [],
-  hostNetwork: false,
+  usesHostNetwork: false,
   command: '',
   createdAt: 0,
 });
@@ -49,7 +49,7 @@ const known = {
   joinedContainerIds: new Set<string>(),
   runningAdditionIds: new Set<string>(),
   isAbandoned: () => false,
-  engine: 'e',
+  engineId: 'e',
   unreachableMachines: [] as string[],
   now: 1_000_000,
   leftoverResourceLabels: [],
@@ -57,20 +57,20 @@ const known = {
 
 test('an answer is kept while the same container runs, and never longer', () => {
   const previous = new Map([['t', topology('replication', [observed(0, master())])]]);
-  const answer = (r: ContainerRow) =>
-    topologiesFromLabels([r], { ...known, previousTopologies: previous })[0]?.nodes[0]?.answer.kind;
+  const answer = (r: ContainerSummary) =>
+    topologiesFromLabels([r], { ...known, previousTopologies: previous })[0]?.nodes[0]?.pollResult.kind;
   expect(answer(row())).toBe('data');
   expect(answer(row({ id: 'another' }))).toBe('pending');
   expect(answer(row({ state: 'exited' }))).toBe('notRunning');
   expect(answer(row({ state: 'paused' }))).toBe('notRunning');
-  expect(answer(row({ cutOffFrom: 't' }))).toBe('unreachable');
+  expect(answer(row({ disconnectedFromNetwork: 't' }))).toBe('unreachable');
 });
 
 test('an unfinished topology is creating while a process works on it, then incomplete; complete needs the mark', () => {
   const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), replicas: 1 } as Spec;
   const two = ['a', 'b'].map((id) => {
     const one = row({ id });
-    return { ...one, labels: one.labels && { ...one.labels, node: id, spec } };
+    return { ...one, nodeLabels: one.nodeLabels && { ...one.nodeLabels, node: id, spec } };
   });
   const state = (change = {}, rows = two) =>
     topologiesFromLabels(rows, {
@@ -88,16 +88,19 @@ test('an unfinished topology is creating while a process works on it, then incom
 
 test('fewer nodes than were created may be on machines that were down when we connected', () => {
   const complete = new Set(['t']);
-  const unseen = (rows: ContainerRow[], unseenMachines = ['b']) =>
+  const unseen = (rows: ContainerSummary[], unseenMachines = ['b']) =>
     topologiesFromLabels(rows, {
       ...known,
       previousTopologies: new Map(),
       completeTopologyIds: complete,
       unreachableMachines: unseenMachines,
-    })[0]?.unseenMachines;
+    })[0]?.machinesDownAtConnect;
   const named = (node: string, addition?: string) => {
     const one = row({ id: node });
-    return { ...one, labels: one.labels && { ...one.labels, node, addition, nodes: addition ? 1 : 3 } };
+    return {
+      ...one,
+      nodeLabels: one.nodeLabels && { ...one.nodeLabels, node, addition, nodes: addition ? 1 : 3 },
+    };
   };
   const three = ['a', 'b', 'c'].map((node) => named(node));
   expect(unseen(three)).toBeUndefined();

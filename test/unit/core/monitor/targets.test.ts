@@ -9,8 +9,16 @@ const engineAt = (host: string) => createEngineClient({ id: host, name: host, ho
 
 /** Where a node of an engine is looked for by TCP, published on an address. */
 function tcpOf(engine: Engine, publishedOn: string | undefined) {
-  const node = observed(0, { kind: 'pending' }, { container: { publishedOn, publishedPort: 7000 } });
-  const { published, address } = buildServerTarget(engine, node, async () => undefined);
+  const node = observed(
+    0,
+    { kind: 'pending' },
+    { container: { publishedHostIp: publishedOn, publishedPort: 7000 } },
+  );
+  const { publishedAddress: published, containerAddress: address } = buildServerTarget(
+    engine,
+    node,
+    async () => undefined,
+  );
   engine.dispose();
   return { published, address: address?.host };
 }
@@ -36,7 +44,11 @@ test('six tunnels are opened at once on a machine, and a machine that hangs does
   const engine = engineAt('ssh://far');
   const opening: { machine: string; fail(error: Error): void }[] = [];
   const open = (machine: string, index: number) => {
-    const node = observed(index, { kind: 'pending' }, { container: { machine, publishedOn: '127.0.0.1' } });
+    const node = observed(
+      index,
+      { kind: 'pending' },
+      { container: { machine, publishedHostIp: '127.0.0.1' } },
+    );
     const tunnel = () => new Promise<never>((_, fail) => opening.push({ machine, fail }));
     return openRedisClient(
       { ...buildServerTarget(engine, node, async () => undefined), openTunnel: tunnel },

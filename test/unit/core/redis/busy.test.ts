@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { expect, test } from 'vitest';
-import { NoReply, withReplyTimeout } from '../../../../src/core/redis/reply';
+import { NoReplyError, withReplyTimeout } from '../../../../src/core/redis/reply';
 
 /** A server in a thread of its own, which responds while this one is busy. */
 const SERVER = `
@@ -20,7 +20,7 @@ test('a reply that arrived while this process was busy is in time', async () => 
   const reply = withReplyTimeout(50, once(socket, 'data'));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
   expect(String(await reply)).toBe('PONG');
-  await expect(withReplyTimeout(50, once(socket, 'data'))).rejects.toBeInstanceOf(NoReply);
+  await expect(withReplyTimeout(50, once(socket, 'data'))).rejects.toBeInstanceOf(NoReplyError);
   socket.destroy();
   await server.terminate();
 });

@@ -18,7 +18,7 @@ test.each<[string, string, boolean]>([
 });
 
 function stallsAfter(facts: Partial<ReplicaFacts> | undefined, isWaiting: boolean): DnsStallDetector {
-  const stalls = new DnsStallDetector({ key: 'b', name: 'b', isWaitingForDns: async () => isWaiting });
+  const stalls = new DnsStallDetector({ routesKey: 'b', name: 'b', isWaitingForDns: async () => isWaiting });
   const answer = facts && replicaWith(0, facts);
   if (answer?.kind === 'data') stalls.observe(answer.replication);
   return stalls;
@@ -30,13 +30,15 @@ test('a server that has not answered yet gets more time only if it is waiting fo
 });
 
 test('a replica that has lost a master with a name gets more time, until that was in vain', async () => {
-  const stalls = stallsAfter({ masterHost: 'a', link: 'down' }, false);
+  const stalls = stallsAfter({ masterHost: 'a', linkStatus: 'down' }, false);
   expect(await stalls.isStalledByDnsLookup(300)).toBe(true);
   stalls.ruleOutDnsStall();
   expect(await stalls.isStalledByDnsLookup(300)).toBe(false);
 });
 
 test('other replicas keep the short limits of a failover', async () => {
-  expect(await stallsAfter({ masterHost: 'a', link: 'up' }, true).isStalledByDnsLookup(300)).toBe(false);
-  expect(await stallsAfter({ link: 'down' }, true).isStalledByDnsLookup(3000)).toBe(false);
+  expect(await stallsAfter({ masterHost: 'a', linkStatus: 'up' }, true).isStalledByDnsLookup(300)).toBe(
+    false,
+  );
+  expect(await stallsAfter({ linkStatus: 'down' }, true).isStalledByDnsLookup(3000)).toBe(false);
 });

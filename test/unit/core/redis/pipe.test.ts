@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { expect, test } from 'vitest';
 import { pipeCommands } from '../../../../src/core/redis/pipe';
-import { ConnectionLost } from '../../../../src/core/redis/reply';
+import { ConnectionLostError } from '../../../../src/core/redis/reply';
 
 const socket = (): Duplex => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
 
@@ -20,7 +20,7 @@ test('a connection that closes before the last reply is an error', async () => {
   const stream = socket();
   const errors = pipeCommands(stream, [Buffer.from('one command')], 1);
   stream.destroy();
-  await expect(errors).rejects.toThrow(ConnectionLost);
+  await expect(errors).rejects.toThrow(ConnectionLostError);
 });
 
 test('a piece is asked for only when the one before has left, and a failure to get it is passed on', async () => {

@@ -17,7 +17,7 @@ test('commands arrive with their offsets however the stream is cut, and none aft
         return [words, offset];
       });
       const received: unknown[] = [];
-      const parser = new ReplicationStreamParser(1000, offset, ({ length, argAt }, at) =>
+      const parser = new ReplicationStreamParser(1000, offset, ({ argCount: length, argAt }, at) =>
         received.push([Array.from({ length }, (_, i) => argAt(i)), at]),
       );
       const stream = Buffer.from(`+CONTINUE\r\n${[...sent, ['PING']].map(encode).join('')}`, 'latin1');

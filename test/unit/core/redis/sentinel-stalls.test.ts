@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { SentinelStallDetector } from '../../../../src/core/redis/sentinel-stall-detector';
 
 function inTilt(isWaitingForDns: () => Promise<boolean>): SentinelStallDetector {
-  const stalls = new SentinelStallDetector({ key: 's', name: 's', isSentinel: true, isWaitingForDns });
+  const stalls = new SentinelStallDetector({ routesKey: 's', name: 's', isSentinel: true, isWaitingForDns });
   stalls.observe(true);
   return stalls;
 }

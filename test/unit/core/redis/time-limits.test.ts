@@ -58,7 +58,7 @@ async function listen(onConnection: (socket: Socket) => void): Promise<number> {
 test('a silent server is given the scaled time', async () => {
   setTimeoutScale(1.1, 'the setting');
   const published = { host: '127.0.0.1', port: await listen(() => {}) };
-  const connection = new NodeConnection({ key: 'silent', name: 'silent', published });
+  const connection = new NodeConnection({ routesKey: 'silent', name: 'silent', publishedAddress: published });
   await expect(connection.run(['PING'])).rejects.toThrow('no reply within 3300 ms');
 });
 

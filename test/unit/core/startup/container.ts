@@ -17,12 +17,12 @@ export function containerWith(
   return {
     command: command.map(toUntracedWord),
     environment: new Map(Object.entries(environment).map(([name, value]) => [name, toUntracedText(value)])),
-    folder: '/work',
+    workingDir: '/work',
     image: undefined,
-    isRestart: false,
-    file,
+    hasRunBefore: false,
+    fileStateAt: file,
     entryKindAt: (path) => file(path).kind,
     mountAt: () => undefined,
-    isReplaced: () => false,
+    isImageFileReplaced: () => false,
   };
 }

@@ -153,7 +153,7 @@ test('no folder, program or file of data is fetched from a container', () => {
     fetched.add(path);
     return { kind: 'unseen' } as const;
   };
-  const start = analyzeContainerStart({ ...containerWith(['sh', '-c', script]), file });
+  const start = analyzeContainerStart({ ...containerWith(['sh', '-c', script]), fileStateAt: file });
   expect(start.kind === 'script' && render(start.why)).toContain('a program whose effects');
   expect([...fetched]).toEqual(['/in/a.conf']);
 });

@@ -3,9 +3,9 @@ import { posix } from 'node:path';
 import type { ImageDefaults } from '../../../../src/compose/read/container-files';
 import { readComposeProject } from '../../../../src/compose/read/project';
 import {
-  type ComposeServerStart,
-  readComposeServiceStart,
-  type ServiceStart,
+  type ComposeServerStartup,
+  readComposeServiceStartup,
+  type ServiceStartup,
 } from '../../../../src/compose/read/service-start';
 
 export const REDIS: ImageDefaults = {
@@ -30,27 +30,31 @@ export const bitnami = (app: string): ImageDefaults => ({
 });
 
 /** @param definition the service's keys, which are written as JSON */
-export function startOf(definition: object, image = REDIS, files: Record<string, string> = {}): ServiceStart {
+export function startOf(
+  definition: object,
+  image = REDIS,
+  files: Record<string, string> = {},
+): ServiceStartup {
   const all: Record<string, string> = {
     ...files,
     'compose.yaml': JSON.stringify({ services: { one: definition } }),
   };
   const machine = {
-    variables: {},
+    shellVariables: {},
     resolve: (folder: string, path: string) => posix.resolve(folder, path),
     read: (file: string): string | undefined => all[posix.relative('/p', file)],
   };
   const labels = { name: 'p', folder: '/p', files: ['/p/compose.yaml'], envFiles: [] };
   const [service] = readComposeProject(labels, machine).services;
   if (!service) throw new Error('the file has no service');
-  return readComposeServiceStart(service, { image, containerId: undefined }, machine);
+  return readComposeServiceStartup(service, { imageDefaults: image, containerId: undefined }, machine);
 }
 
-export function serverOf(...args: Parameters<typeof startOf>): ComposeServerStart {
+export function serverOf(...args: Parameters<typeof startOf>): ComposeServerStartup {
   const start = startOf(...args);
   if (start.kind !== 'server') throw new Error(`no server is known: ${JSON.stringify(start)}`);
   return start;
 }
 
-export const linesOf = ({ directives }: ComposeServerStart): string[] =>
+export const linesOf = ({ directives }: ComposeServerStartup): string[] =>
   directives.map(({ words }) => words.map(({ value }) => value).join(' '));

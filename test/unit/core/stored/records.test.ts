@@ -9,7 +9,7 @@ import {
   serializeVersionedRecords,
   unpackRecordsFromLabel,
 } from '../../../../src/core/stored/records';
-import { isTakeDownRecord } from '../../../../src/core/stored/take-down-record';
+import { isShutdownRecord } from '../../../../src/core/stored/shutdown-record';
 
 const read = (...records: object[]) => parseVersionedRecords(JSON.stringify(records));
 
@@ -48,5 +48,5 @@ test('a label of a later format is not read, so that it is not replaced either',
 test('a hold is read with any word that the user gave the setting, but not with further lines', () => {
   const hold = { kind: 'hold', topology: 't', node: 'n', setting: 'cluster-replica-no-failover' };
   const values = ['no', 'NO', 'if-empty', 'no\nrequirepass x', ''];
-  expect(values.filter((value) => isTakeDownRecord({ ...hold, value }))).toEqual(['no', 'NO', 'if-empty']);
+  expect(values.filter((value) => isShutdownRecord({ ...hold, value }))).toEqual(['no', 'NO', 'if-empty']);
 });

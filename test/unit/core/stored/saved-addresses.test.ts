@@ -17,13 +17,13 @@ test.each([
     const { storage, secrets } = storageOf(stored);
     const addresses = new SavedAddressMonitor(storage, silentLog);
     onTestFinished(() => addresses.dispose());
-    await addresses.relist();
+    await addresses.relistTopologies();
     expect(addresses.store.topologies.map(({ id }) => id).sort()).toEqual(
       stored.topologies.map(({ id }) => id).sort(),
     );
     for (const { id, node, login, tls } of stored.topologies) {
       const target = addresses.targetTo(node);
-      expect([(await target?.login?.()) ?? null, Boolean(target?.tls)]).toEqual([login, tls]);
+      expect([(await target?.readLogin?.()) ?? null, Boolean(target?.readTlsIdentity)]).toEqual([login, tls]);
       await addresses.remove(id);
     }
     expect([secrets.size, addresses.store.topologies]).toEqual([0, []]);

@@ -31,15 +31,15 @@ const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityE
 
 /** The activityLogs of two windows. */
 const two = (): [ActivityLog, ActivityLog] => [new ActivityLog('.x'), new ActivityLog('.y')];
-const said = (activity: ActivityLog) => activity.latest(50).map((entry) => render(entry.what));
+const said = (activity: ActivityLog) => activity.latestEntries(50).map((entry) => render(entry.what));
 
 test('an event that two windows have both observed is kept once, and each keeps its own entry', () => {
   const [one, other] = two();
   one.add(stopped('a'));
   other.add(stopped('a', 3000));
-  const own = other.latest(1);
+  const own = other.latestEntries(1);
   expect(other.merge(one.sharedEntries())).toBe(false);
-  expect(other.latest(50)).toEqual(own);
+  expect(other.latestEntries(50)).toEqual(own);
   one.add(stopped('a', 60_000));
   expect(other.merge(one.sharedEntries())).toBe(true);
   expect(said(other)).toEqual(['a stopped', 'a stopped']);
@@ -47,31 +47,34 @@ test('an event that two windows have both observed is kept once, and each keeps 
 
 test('an event that is a step of another window’s operation replaces our own entry, and pages are notified', () => {
   const [one, other] = two();
-  const begun = operation('Stopping', { state: IN_PROGRESS_STATE, stepActions: ['end'] });
+  const begun = operation('Stopping', { state: IN_PROGRESS_STATE, actionsShownAsSteps: ['end'] });
   one.add(begun);
   one.add(stopped('a'));
   other.add(stopped('a'));
   expect(one.sharedEntries(), 'it has not ended').toEqual([]);
   one.add({ ...begun, at: 1200, what: text('Stopped'), state: 'told', replacesStates: [IN_PROGRESS_STATE] });
-  const [own] = other.latest(1);
+  const [own] = other.latestEntries(1);
   const { revision } = other;
   other.merge(one.sharedEntries());
-  expect(other.latest(50)).toEqual(one.latest(50));
-  expect(other.changesSince(revision)).toEqual({ changed: one.latest(1), removed: [own?.id] });
+  expect(other.latestEntries(50)).toEqual(one.latestEntries(50));
+  expect(other.changesSince(revision)).toEqual({
+    changedEntries: one.latestEntries(1),
+    removedIds: [own?.id],
+  });
   // The state of the container is still known.
   expect(other.lastContainerEvent('container t/a')?.state).toBe('stopped');
 });
 
 test('a failover that continues in one window is updated in the other, and never reverts to an older version', () => {
   const [one, other] = two();
-  const part = { shard: 0, role: 'begin', old: 't/a' } as const;
+  const part = { shard: 0, role: 'begin', oldMaster: 't/a' } as const;
   one.add({ ...stopped('a'), kind: 'sentinel', failoverRole: part });
   const early = one.sharedEntries();
   other.merge(early);
   one.add({
     ...stopped('b', 2000),
     kind: 'sentinel',
-    failoverRole: { shard: 0, role: 'promotion', node: 't/b', old: 't/a' },
+    failoverRole: { shard: 0, role: 'promotion', node: 't/b', oldMaster: 't/a' },
   });
   const late = one.sharedEntries();
   other.merge(late);
@@ -91,10 +94,12 @@ test('a failover that a window sees only after the command line has shared it is
     nodes: [`t/${node}`],
     subject: `role t/${node}`,
     state: 'master',
-    failoverRole: { shard: 0, role: 'promotion', node: `t/${node}`, old: `t/${old}` },
+    failoverRole: { shard: 0, role: 'promotion', node: `t/${node}`, oldMaster: `t/${old}` },
   });
   commandLine.add(
-    operation('Failing over', { failoverRole: { shard: 0, role: 'begin', old: 't/a', isPlanned: true } }),
+    operation('Failing over', {
+      failoverRole: { shard: 0, role: 'begin', oldMaster: 't/a', isPlanned: true },
+    }),
   );
   commandLine.add(promoted('b', 'a', 1000));
   commandLine.add(operation('b is now master', { at: 1100, failoverRole: { shard: 0, role: 'result' } }));
@@ -113,11 +118,11 @@ test('two operations are two entries, even if they say the same; so are entries 
   other.add(operation('Done'));
   other.merge(one.sharedEntries());
   expect(said(other)).toEqual(['Done', 'Done']);
-  const [entry] = one.latest(1);
+  const [entry] = one.latestEntries(1);
   if (!entry) throw new Error('no entry');
   other.merge([toSharedActivityEntry({ ...entry, id: 'old', at: 1 })]);
-  expect(other.latest(50)[0]?.id).toBe('old');
-  expect(other.latest(50).length).toBe(3);
+  expect(other.latestEntries(50)[0]?.id).toBe('old');
+  expect(other.latestEntries(50).length).toBe(3);
 });
 
 test('an entry survives storage; anything else is refused', () => {

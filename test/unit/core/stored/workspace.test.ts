@@ -14,7 +14,7 @@ describe.each([['1.5.0', of150]])('saved by %s', (_, stored) => {
     async function openWindow(): Promise<SavedAddressMonitor> {
       const saved = new SavedAddressMonitor(storage, silentLog);
       onTestFinished(() => saved.dispose());
-      await saved.relist();
+      await saved.relistTopologies();
       return saved;
     }
     const saved = await openWindow();

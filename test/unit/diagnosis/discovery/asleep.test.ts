@@ -6,14 +6,14 @@ import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const grouped = (servers: readonly ContainerObservation[]) =>
   groupServers(servers, [])
-    .map(({ members, missing }) =>
+    .map(({ members, missingPeers: missing }) =>
       [...members.map((s) => s.name), ...missing.map((g) => `?${g.ip}:${g.port}`)].sort().join(' '),
     )
     .sort();
 
 /** One that has not run since it was first seen; with an address only if it was given one. */
 const asleep = (name: string, change: Partial<ContainerObservation> = {}, ip?: string) => {
-  const stopped = row(name, '', { state: 'exited', networks: ['net'], hostNetwork: false });
+  const stopped = row(name, '', { state: 'exited', networks: ['net'], usesHostNetwork: false });
   return server({ ...stopped, facts: { ...stopped.facts, ip } }, undefined, {
     notRunSinceDiscovery: true,
     ...change,
@@ -37,7 +37,7 @@ it('a stopped server is a member if another refers to it by its name or its fixe
 });
 
 it('a master that has stopped is the one at the address that its replica still names, unless another has it now', () => {
-  const stopped = row('m', '', { state: 'exited', networks: ['net'], hostNetwork: false });
+  const stopped = row('m', '', { state: 'exited', networks: ['net'], usesHostNetwork: false });
   const gone = server(stopped, undefined, { formerAddresses: ['172.20.0.2'] });
   const r = server(inNet('r', '172.20.0.3'), replica('172.20.0.2', 6379, { up: false }));
   expect(grouped([gone, r])).toEqual(['m r']);
@@ -51,9 +51,9 @@ it('a stopped server’s name is not matched from another network', () => {
 });
 
 it('a name that a running and a stopped container share means the running one', () => {
-  const now = server(inNet('new', '172.20.0.4'), master('y'), { aliases: ['redis'] });
+  const now = server(inNet('new', '172.20.0.4'), master('y'), { networkAliases: ['redis'] });
   const r = server(inNet('r', '172.20.0.3'), replica('redis', 6379, { replicationId: 'y' }));
-  expect(grouped([asleep('old', { aliases: ['redis'] }), now, r])).toEqual(['new r']);
+  expect(grouped([asleep('old', { networkAliases: ['redis'] }), now, r])).toEqual(['new r']);
 });
 
 it('a stopped replica joins the master that its command names, unless that is stopped too', () => {
@@ -82,7 +82,7 @@ it('a sentinel’s master that does not run is a member', () => {
 
 it('servers in one container are linked over its loopback address, and get distinct ids', () => {
   const home = row('c', '172.17.0.2');
-  const at = (port: number, told: ContainerObservation['liveAnswer']) =>
+  const at = (port: number, told: ContainerObservation['currentReply']) =>
     server(home, told, { port, id: port === 7000 ? 'c' : `c:${port}`, name: `c:${port}` });
   const [first, second] = [
     at(7000, master('x')),
@@ -99,7 +99,7 @@ it('servers in one container are linked over its loopback address, and get disti
 describe('a project that was stopped while it was shown', () => {
   const stopped = (name: string, before: string, ip?: string) => {
     const rawLabels = { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': name };
-    const home = row(name, '', { state: 'exited', networks: ['net'], hostNetwork: false, rawLabels });
+    const home = row(name, '', { state: 'exited', networks: ['net'], usesHostNetwork: false, rawLabels });
     return server(home, undefined, {
       lastTopologyId: before,
       configuredMaster: ip ? { ip, port: 6379 } : undefined,

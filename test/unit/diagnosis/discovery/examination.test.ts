@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import type { ContainerSummary } from '../../../../src/core/docker/containers/container-row';
 import type { Engine } from '../../../../src/core/docker/engine';
 import type { ServerStartup } from '../../../../src/core/docker/servers/read-startup';
 import { silentLog } from '../../../../src/core/model/log';
@@ -14,7 +14,12 @@ import {
 } from '../../../../src/diagnosis/discovery/discovery-probes';
 import { replyLikeRedis } from './servers';
 
-const startup = { isServer: true, mayStartSeveral: false, port: 6379, expectedPort: 6379 } as ServerStartup;
+const startup = {
+  isServer: true,
+  mayStartSeveralServers: false,
+  port: 6379,
+  expectedPort: 6379,
+} as ServerStartup;
 
 test('a server that begins to listen while it is looked at is found at once', async () => {
   let met = 0;
@@ -34,15 +39,19 @@ test('a server that begins to listen while it is looked at is found at once', as
     log: silentLog,
     container: { id: 'c', name: 'c' },
     connect: () => {
-      const made = new NodeConnection({ key: 'k', name: 'it', published: { host: '127.0.0.1', port } });
+      const made = new NodeConnection({
+        routesKey: 'k',
+        name: 'it',
+        publishedAddress: { host: '127.0.0.1', port },
+      });
       connections.push(made);
       return made;
     },
     probeTls: async () => false,
     close: () => connections.at(-1)?.close(),
-    foreignPorts: new Set(),
+    nonServerPorts: new Set(),
   };
-  expect(await probeContainer(startup, tools)).toEqual({ verdict: 'server', servers: [6379] });
+  expect(await probeContainer(startup, tools)).toEqual({ verdict: 'server', serverPorts: [6379] });
   for (const connection of connections) connection.close();
   for (const socket of sockets) socket.destroy();
   server.close();
@@ -61,7 +70,7 @@ test('each container is examined again at its own time', async () => {
     onChange: () => wokenAt.add(Date.now()),
   });
   const failedBefore = (attempts: number) => {
-    const running = { facts: { name: 'c', state: 'running' }, addresses: [] } as unknown as ContainerRow;
+    const running = { facts: { name: 'c', state: 'running' }, addresses: [] } as unknown as ContainerSummary;
     return Object.assign(new DiscoveredContainer(running), { probeAttempts: attempts });
   };
   // Every examination fails on this engine.

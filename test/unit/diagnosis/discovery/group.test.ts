@@ -6,8 +6,10 @@ import { clusterNode, master, replica, row, sentinel, server } from './servers';
 /** Names of each group's members, and the addresses of its missing. */
 const inShort = (groups: readonly ServerGroup[]) =>
   groups
-    .map(({ members, missing }) =>
-      [...members.map((s) => s.row.facts.name), ...missing.map((g) => `?${g.ip}:${g.port}`)].sort().join(' '),
+    .map(({ members, missingPeers: missing }) =>
+      [...members.map((s) => s.container.facts.name), ...missing.map((g) => `?${g.ip}:${g.port}`)]
+        .sort()
+        .join(' '),
     )
     .sort();
 const grouped = (servers: readonly ContainerObservation[], hostAddresses: readonly string[] = []) =>
@@ -33,7 +35,7 @@ describe('replication', () => {
     const end = server(row('o', '172.17.0.4'), replica('172.17.0.3', 6379, { replicationId: 'x' }));
     const [group] = groupServers([m, middle, end], []);
     expect(group && inShort([group])).toEqual(['m n o']);
-    expect([...(group?.addresses.get(middle) ?? [])]).toContain('172.17.0.3:6379');
+    expect([...(group?.addressesByMember.get(middle) ?? [])]).toContain('172.17.0.3:6379');
   });
 
   it('groups a replica that connects through the host with its master', () => {
@@ -53,7 +55,7 @@ describe('replication', () => {
     const r = server(row('r', '172.17.0.3'), replica('172.17.0.2', 6390, { replicationId: 'x', up: false }));
     expect(grouped([both, r])).toEqual(['m r']);
     const [group] = groupServers([both, r], []);
-    expect([...(group?.addresses.get(both) ?? [])]).toContain('172.17.0.2:6390');
+    expect([...(group?.addressesByMember.get(both) ?? [])]).toContain('172.17.0.2:6390');
   });
 
   it('does not join two that both follow themselves', () => {
@@ -93,7 +95,7 @@ describe('sentinels', () => {
     port: 26_379,
     runId,
     flags: ['sentinel'],
-    lastHelloMs: 0,
+    msSinceLastHello: 0,
   });
 
   it('are grouped with the master that they monitor, and recognize each other by id', () => {
@@ -121,7 +123,7 @@ describe('sentinels', () => {
       port: 6379,
       runId: 'old',
       flags: ['slave', 's_down'],
-      linkOk: false,
+      isMasterLinkUp: false,
       offset: 0,
     };
     const stranger = server(row('n', '172.17.0.3'), master('y'));
@@ -131,7 +133,7 @@ describe('sentinels', () => {
 
   it('take along a locked server in their own container, but not one in another', () => {
     const a = s('a', { masterName: 'one' });
-    const beside = server(a.row, undefined, { id: 'a:6379', rejectsOurLogin: true });
+    const beside = server(a.container, undefined, { id: 'a:6379', rejectsOurLogin: true });
     const elsewhere = server(row('n', '172.17.0.3'), undefined, { rejectsOurLogin: true });
     expect(grouped([m, a, beside, elsewhere])).toEqual(['a a m', 'n']);
   });

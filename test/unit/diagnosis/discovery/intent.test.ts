@@ -1,28 +1,28 @@
 import { describe, expect, it } from 'vitest';
-import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import type { ContainerSummary } from '../../../../src/core/docker/containers/container-row';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
 import type {
   ContainerObservation,
-  LiveAnswer,
+  NodeReply,
 } from '../../../../src/diagnosis/discovery/grouping/server-observation';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const grouped = (...servers: ContainerObservation[]): string[] =>
   groupServers(servers, [])
-    .map(({ members, missing }) =>
+    .map(({ members, missingPeers: missing }) =>
       [...members.map((s) => s.name), ...missing.map((peer) => `?${peer.ip}`)].sort().join(' '),
     )
     .sort();
 
 let lastOctet = 1;
 
-const serviceRow = (name: string, project = 'shop'): ContainerRow =>
+const serviceRow = (name: string, project = 'shop'): ContainerSummary =>
   row(name, `172.20.0.${++lastOctet}`, {
     networks: [project],
     rawLabels: { 'com.docker.compose.project': project, 'com.docker.compose.service': name },
   });
 
-const service = (name: string, answer: LiveAnswer, project?: string): ContainerObservation =>
+const service = (name: string, answer: NodeReply, project?: string): ContainerObservation =>
   server(serviceRow(name, project), answer);
 
 function exited(
@@ -35,7 +35,7 @@ function exited(
   return server({ ...running, facts, addresses: [] }, undefined, { notRunSinceDiscovery: true, ...change });
 }
 
-const lostSentinel = (masterIp: string, masterPort = 6379): LiveAnswer =>
+const lostSentinel = (masterIp: string, masterPort = 6379): NodeReply =>
   sentinel('s', { masterName: 'main', masterIp, masterPort, flags: ['s_down', 'master', 'disconnected'] });
 
 const primary = service('primary', master('x'));
@@ -78,11 +78,11 @@ describe('a replica or sentinel with a wrong address', () => {
 describe('sentinels in a project of their own, with the address of another machine,', () => {
   const on = (network: string, record: ContainerObservation): ContainerObservation => ({
     ...record,
-    row: { ...record.row, networks: [network] },
+    container: { ...record.container, networks: [network] },
   });
   const pair = (network: string, project = 'shop'): ContainerObservation[] => {
     const copy = service(`${project}-copy`, replica('10.9.9.9', 6379, { replicationId: project }), project);
-    const db = service(`${project}-db`, master(project, [[copy.row.facts.ip ?? '', 6379]]), project);
+    const db = service(`${project}-db`, master(project, [[copy.container.facts.ip ?? '', 6379]]), project);
     return [on(network, db), on(network, copy)];
   };
   const guest = (network: string, host = '172.31.0.3'): ContainerObservation =>
@@ -94,10 +94,10 @@ describe('sentinels in a project of their own, with the address of another machi
 
   it('do not bring the replicas of that machine', () => {
     const replicas = [
-      { ip: '172.31.0.4', port: 6379, runId: '', flags: ['s_down'], linkOk: false, offset: 0 },
+      { ip: '172.31.0.4', port: 6379, runId: '', flags: ['s_down'], isMasterLinkUp: false, offset: 0 },
     ];
     const told = sentinel('s', { masterName: 'main', masterIp: '172.31.0.3', flags: ['s_down'], replicas });
-    expect(grouped(...pair('shop_default'), { ...guest('shop_default'), liveAnswer: told })).toEqual([
+    expect(grouped(...pair('shop_default'), { ...guest('shop_default'), currentReply: told })).toEqual([
       's shop-copy shop-db',
     ]);
   });
@@ -178,9 +178,9 @@ describe('containers that have exited', () => {
 
   it('a sentinel that was stopped, and monitored something else, is left out', () => {
     const wouldMonitor = [{ name: 'old', ip: 'gone', port: 6379 }];
-    expect(grouped(primary, exited('s', 0, { kind: 'sentinel', configuredMonitors: wouldMonitor }))).toEqual([
-      'primary',
-    ]);
+    expect(
+      grouped(primary, exited('s', 0, { kind: 'sentinel', configuredMonitoredMasters: wouldMonitor })),
+    ).toEqual(['primary']);
   });
 });
 
@@ -188,14 +188,14 @@ describe('the master before a failover, which is stopped,', () => {
   const onHost = (record: ContainerObservation, port: number): ContainerObservation => ({
     ...record,
     port,
-    row: { ...record.row, hostNetwork: true, networks: ['host'], addresses: [] },
+    container: { ...record.container, usesHostNetwork: true, networks: ['host'], addresses: [] },
   });
   const promoted = (ip?: string): ContainerObservation => ({
     ...service('r1', master('x')),
     configuredMaster: ip === undefined ? undefined : { ip, port: 6379 },
   });
   const remembering = (ip: string): ContainerObservation => {
-    const replicas = [{ ip, port: 6379, runId: '', flags: ['s_down'], linkOk: false, offset: 0 }];
+    const replicas = [{ ip, port: 6379, runId: '', flags: ['s_down'], isMasterLinkUp: false, offset: 0 }];
     return service('s', sentinel('s', { masterName: 'main', masterRunId: 'run-x', replicas }));
   };
 
@@ -208,7 +208,7 @@ describe('the master before a failover, which is stopped,', () => {
   it('is the one that restarted sentinels on the host’s network name', () => {
     const s = onHost(service('s', lostSentinel('192.168.1.5')), 26_379);
     const [group] = groupServers([onHost(exited('db', 0), 6379), onHost(promoted('192.168.1.5'), 6380), s]);
-    expect(group?.members.map((one) => [one.name, [...(group.addresses.get(one) ?? [])]])).toEqual([
+    expect(group?.members.map((one) => [one.name, [...(group.addressesByMember.get(one) ?? [])]])).toEqual([
       ['db', ['192.168.1.5:6379']],
       ['r1', []],
       ['s', []],
@@ -263,7 +263,9 @@ describe('cluster nodes that know no others', () => {
 
 it('a replica that announces a wrong address is not listed a second time at that address', () => {
   const db = service('db', master('x', [['10.9.9.9', 6379]]));
-  const replicas = [{ ip: '10.9.9.9', port: 6379, runId: '', flags: ['s_down'], linkOk: false, offset: 0 }];
+  const replicas = [
+    { ip: '10.9.9.9', port: 6379, runId: '', flags: ['s_down'], isMasterLinkUp: false, offset: 0 },
+  ];
   const s = service('s', sentinel('s', { masterName: 'main', masterIp: 'db', replicas }));
   expect(grouped(db, service('r', replica('db', 6379, { replicationId: 'x' })), s)).toEqual(['db r s']);
 });
@@ -282,7 +284,7 @@ it('cluster nodes that have dropped each other’s addresses are grouped by thei
 it('a sentinel in TILT mode stays with a killed master that it still considers up', () => {
   const answer = {
     ...sentinel('s', { masterName: 'main', masterIp: '172.20.0.250', masterRunId: 'old' }),
-    tilt: true,
+    isInTilt: true,
   };
   expect(grouped(exited('db', 137), service('s', answer))).toEqual(['db s']);
 });
@@ -292,7 +294,7 @@ it('joins a promoted replica with the master in its command if they were linked,
   const promotedFrom = (id: string): ContainerObservation => {
     const told = master('new');
     if (told.kind !== 'data') return expect.unreachable();
-    const replication = { ...told.replication, former: { id, until: 1 } };
+    const replication = { ...told.replication, formerHistory: { id, endOffset: 1 } };
     return server(row('b', '172.17.0.3'), { ...told, replication }, { configuredMaster: wouldFollow });
   };
   const first = server(row('a', '172.17.0.2'), master('old'));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { topologyCapabilities } from '../../../../src/core/model/capabilities';
 import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { requiresClientCertificates, usesTls } from '../../../../src/core/model/topology';
 import { cliCommandForDiscoveredNode } from '../../../../src/learn/redis-cli/redis-cli';
@@ -29,7 +29,7 @@ test('connection code, spec and capabilities of a discovered topology follow the
 test('the redis-cli command for a TLS node has the certificate file names, and no secret', () => {
   const own = { certificate: '/c.crt', key: '/c.key', passphrase: 's3cret' };
   const login = { user: 'ann', password: 's3cret' };
-  const tls = { authority: '/ca.crt', own, mutual: true };
+  const tls = { caCertificate: '/ca.crt', clientCertificate: own, requiresClientCertificate: true };
   const [node] = found('mutual').nodes;
   const command = node && cliCommandForDiscoveredNode(node, true, { login, tls });
   const files = ['--tls', '--cacert', '/ca.crt', '--cert', '/c.crt', '--key', '/c.key'];
@@ -44,7 +44,7 @@ test('a failure on our side, such as an unreadable CA file, shows what failed, w
     why,
     next: text('Put it back.'),
   };
-  const answer: NodeAnswer = { kind: 'unreachable', since: 1, reason: 'protocol', cause: 'x', failure };
+  const answer: PollResult = { kind: 'unreachable', since: 1, reason: 'protocol', cause: 'x', failure };
   const node = observed(0, answer);
   expect(render(nodeHealth(node, topology('replication', [node])).sentence)).toBe(
     'The CA certificate of n0 could not be read: no such file. Put it back.',

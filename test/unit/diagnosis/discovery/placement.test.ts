@@ -11,13 +11,20 @@ test.each([
 ])(
   'a replica’s former port is no missing node, unless its container may have more servers (%s)',
   (isOnlyServer, missing) => {
-    const former = { ip: '172.17.0.3', port: 6379, runId: '', flags: ['s_down'], linkOk: false, offset: 0 };
+    const former = {
+      ip: '172.17.0.3',
+      port: 6379,
+      runId: '',
+      flags: ['s_down'],
+      isMasterLinkUp: false,
+      offset: 0,
+    };
     const servers = [
       server(service(2), master('r', [['172.17.0.3', 6400]])),
       server(service(3), replica('172.17.0.2', 6379), { port: 6400, isOnlyServer }),
       server(service(4), sentinel('s', { masterName: 'main', replicas: [former] })),
     ];
-    expect(groupServers(servers, []).map((group) => group.missing.length)).toEqual([missing]);
+    expect(groupServers(servers, []).map((group) => group.missingPeers.length)).toEqual([missing]);
   },
 );
 

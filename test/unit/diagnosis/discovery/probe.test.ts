@@ -17,10 +17,10 @@ async function behind(meet: (socket: Socket) => void, heard: string[] = []): Pro
   const { port } = server.address() as AddressInfo;
   const login = async () => ({ password: 's3cret' });
   const connection = new NodeConnection({
-    key: 'k',
+    routesKey: 'k',
     name: 'it',
-    published: { host: '127.0.0.1', port },
-    login,
+    publishedAddress: { host: '127.0.0.1', port },
+    readLogin: login,
   });
   try {
     return await probeServer(connection, 300);

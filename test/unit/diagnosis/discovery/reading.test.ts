@@ -7,13 +7,13 @@ import { row } from './servers';
 describe('a configuration', () => {
   it('uses the last of repeated lines, and understands quotes and comments', () => {
     const read = parseServerConfiguration('PORT 1\n# port 2\nport "6400"\nreplicaof "a b" 6379\nport\n');
-    expect(read).toMatchObject({ port: undefined, follows: { ip: 'a b', port: 6379 } });
+    expect(read).toMatchObject({ port: undefined, replicaOf: { ip: 'a b', port: 6379 } });
     expect(parseServerConfiguration('port 1\nport 6400').port).toBe(6400);
     expect(parseServerConfiguration('port 0').port).toBeUndefined();
-    expect(parseServerConfiguration('cluster-enabled yes\ndir /d').clusterFile).toBe('nodes.conf');
-    expect(parseServerConfiguration('cluster-config-file x').clusterFile).toBeUndefined();
-    expect(parseServerConfiguration('sentinel monitor m  6379 2').monitors).toEqual([]);
-    expect(parseServerConfiguration('sentinel monitor m h 6379 2').monitors).toEqual([
+    expect(parseServerConfiguration('cluster-enabled yes\ndir /d').clusterConfigFile).toBe('nodes.conf');
+    expect(parseServerConfiguration('cluster-config-file x').clusterConfigFile).toBeUndefined();
+    expect(parseServerConfiguration('sentinel monitor m  6379 2').monitoredMasters).toEqual([]);
+    expect(parseServerConfiguration('sentinel monitor m h 6379 2').monitoredMasters).toEqual([
       { name: 'm', ip: 'h', port: 6379 },
     ]);
   });

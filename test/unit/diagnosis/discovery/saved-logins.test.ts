@@ -25,7 +25,7 @@ test('a login is deleted a month after its container was last seen', async () =>
   now = 31 * DAY_MS;
   const newWindow = new ServerDiscovery({
     ...{ connections: new ConnectionPool(), secrets, log: silentLog, now: () => now },
-    ...{ settings: () => ({ enabled: true, ignore: [] }), onChange: () => {} },
+    ...{ settings: () => ({ enabled: true, ignorePatterns: [] }), onChange: () => {} },
   });
   newWindow.updateContainers([row('here', undefined)], false);
   await expect.poll(passwords).toEqual(['here']);

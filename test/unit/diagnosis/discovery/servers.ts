@@ -1,24 +1,24 @@
 import type { Socket } from 'node:net';
-import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import type { ContainerSummary } from '../../../../src/core/docker/containers/container-row';
 import type { ClusterPeer, SentinelView } from '../../../../src/core/model/snapshot';
 import {
   type ContainerObservation,
-  kindOfAnswer,
-  type LiveAnswer,
+  type NodeReply,
   serverIdsIn,
+  serverKindOfReply,
 } from '../../../../src/diagnosis/discovery/grouping/server-observation';
 
 const SERVER = {
   version: '8.0.2',
   product: 'redis',
   uptimeSeconds: 1,
-  loading: false,
+  isLoading: false,
   usedMemory: 1,
   maxMemory: 0,
   opsPerSecond: 0,
-  keys: 0,
+  keyCount: 0,
   connectedClients: 1,
-  appendOnlyFile: true,
+  isAofEnabled: true,
 } as const;
 const times = { at: 1, tookMs: 1 };
 
@@ -26,8 +26,8 @@ const times = { at: 1, tookMs: 1 };
 export function row(
   name: string,
   ip: string | undefined,
-  change: Partial<ContainerRow> & { state?: 'running' | 'exited' } = {},
-): ContainerRow {
+  change: Partial<ContainerSummary> & { state?: 'running' | 'exited' } = {},
+): ContainerSummary {
   const { state = 'running', ...rest } = change;
   return {
     facts: {
@@ -41,12 +41,12 @@ export function row(
       networkName: ip ? 'bridge' : 'host',
       volumeName: undefined,
     },
-    labels: undefined,
+    nodeLabels: undefined,
     rawLabels: {},
     addresses: ip && state === 'running' ? [{ network: 'bridge', ip, gateway: '172.17.0.1' }] : [],
     networks: [ip ? 'bridge' : 'host'],
     ports: [],
-    hostNetwork: ip === undefined,
+    usesHostNetwork: ip === undefined,
     command: '',
     createdAt: 0,
     ...rest,
@@ -55,19 +55,19 @@ export function row(
 
 /** A server that responds with these facts, or does not respond if there are none. */
 export function server(
-  where: ContainerObservation['row'],
-  told: LiveAnswer | undefined,
+  where: ContainerObservation['container'],
+  told: NodeReply | undefined,
   change: Partial<ContainerObservation> = {},
 ): ContainerObservation {
   return {
-    row: where,
+    container: where,
     port: 6379,
     id: where.facts.name,
     name: where.facts.name,
-    kind: told ? kindOfAnswer(told) : 'data',
-    aliases: [],
+    kind: told ? serverKindOfReply(told) : 'data',
+    networkAliases: [],
     isCreatedByUs: false,
-    liveAnswer: told,
+    currentReply: told,
     ids: told ? serverIdsIn(told) : [],
     lastTopologyId: undefined,
     ...change,
@@ -77,7 +77,7 @@ export function server(
 export function master(
   replicationId: string,
   replicas: readonly [ip: string, port: number][] = [],
-): LiveAnswer {
+): NodeReply {
   return {
     kind: 'data',
     ...times,
@@ -85,10 +85,10 @@ export function master(
     replication: {
       role: 'master',
       replicationId,
-      former: undefined,
+      formerHistory: undefined,
       offset: 0,
       replicas: replicas.map(([ip, port]) => ({ ip, port, state: 'online', offset: 0, lagSeconds: 0 })),
-      backlogHeld: 0,
+      backlogUsedBytes: 0,
       backlogSize: 0,
     },
     cluster: undefined,
@@ -99,7 +99,7 @@ export function replica(
   masterHost: string,
   masterPort: number,
   { replicationId = 'r', up = true, runId = '', offset = 0 } = {},
-): LiveAnswer {
+): NodeReply {
   return {
     kind: 'data',
     ...times,
@@ -107,14 +107,14 @@ export function replica(
     replication: {
       role: 'replica',
       replicationId,
-      former: undefined,
+      formerHistory: undefined,
       masterHost,
       masterPort,
-      link: up ? 'up' : 'down',
+      linkStatus: up ? 'up' : 'down',
       linkDownSeconds: up ? undefined : 5,
       lastIoSeconds: up ? 0 : undefined,
       syncInProgress: false,
-      sync: undefined,
+      fullSyncProgress: undefined,
       offset,
       readOnly: true,
       priority: 100,
@@ -126,7 +126,7 @@ export function replica(
 export function clusterNode(
   myId: string,
   peers: readonly (Pick<ClusterPeer, 'id' | 'ip' | 'port'> & Partial<ClusterPeer>)[],
-): LiveAnswer {
+): NodeReply {
   const answer = master(myId);
   if (answer.kind !== 'data') throw new Error('a master is a data node');
   const line = { busPort: 1, hostname: undefined, flags: ['master'], masterId: undefined, configEpoch: 1 };
@@ -146,14 +146,14 @@ export function clusterNode(
 export function sentinel(
   myId: string,
   ...views: (Partial<SentinelView> & { masterName: string })[]
-): LiveAnswer {
+): NodeReply {
   return {
     kind: 'sentinel',
     ...times,
     server: { ...SERVER, runId: `run-${myId}` },
     myId,
-    tilt: false,
-    views: views.map((view) => ({
+    isInTilt: false,
+    masterViews: views.map((view) => ({
       masterIp: '172.17.0.2',
       masterPort: 6379,
       flags: ['master'],
@@ -161,7 +161,7 @@ export function sentinel(
       replicas: [],
       otherSentinels: [],
       configEpoch: 0,
-      quorumVerdict: 'OK',
+      ckquorumReply: 'OK',
       downAfterMs: 1000,
       failoverState: undefined,
       ...view,

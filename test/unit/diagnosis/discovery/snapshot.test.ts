@@ -14,10 +14,10 @@ function topologies(
   previous?: TopologySnapshot,
 ): TopologySnapshot[] {
   const around = {
-    engine: 'e',
+    engineId: 'e',
     previousSnapshot: previous,
     now: 9,
-    answerOf: ({ liveAnswer }: ContainerObservation) => liveAnswer,
+    pollResultOf: ({ currentReply: liveAnswer }: ContainerObservation) => liveAnswer,
   };
   return [...assignTopologyIdsAndNames(groupServers(servers, []), 'e')].map(([group, identity]) =>
     toDiscoveredTopology(group, identity, around),
@@ -29,7 +29,7 @@ const gone = (ip: string) => ({
   port: 6379,
   runId: 'old',
   flags: ['slave', 's_down'],
-  linkOk: false,
+  isMasterLinkUp: false,
   offset: 0,
 });
 const m = server(row('m', '172.17.0.2'), master('x'));
@@ -48,14 +48,16 @@ it('discovered servers form a topology with a shape, roles, positions and ids, l
   const [one, other] = topologies([m, r, s]).sort((a, b) => b.nodes.length - a.nodes.length);
   if (!one || !other) throw new Error('two topologies');
   expect(one).toMatchObject({ origin: 'discovered', shape: 'sentinel', state: 'complete', spec: undefined });
-  expect(one.nodes.map((n) => [n.id.replace(one.id, 'T'), n.intended, n.shard, n.index])).toEqual([
+  expect(one.nodes.map((n) => [n.id.replace(one.id, 'T'), n.intendedRole, n.shard, n.index])).toEqual([
     ['T/m', 'master', 0, 0],
     ['T/r', 'replica', 0, 1],
     ['T/s', 'sentinel', undefined, 2],
     ['T/172.17.0.9:6379', 'replica', 0, 3],
   ]);
   const views = (t: TopologySnapshot) =>
-    t.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views.map((v) => v.masterName) : []));
+    t.nodes.flatMap((n) =>
+      n.pollResult.kind === 'sentinel' ? n.pollResult.masterViews.map((v) => v.masterName) : [],
+    );
   expect([views(one), views(other)]).toEqual([['mymaster'], ['other']]);
   expect(monitoredMasterName(one)).toBe('mymaster');
 });
@@ -64,7 +66,7 @@ it('the node that reports itself as master is the intended master, also after a 
   const stopped = server(row('m', '172.17.0.2', { state: 'exited' }), undefined, { lastTopologyId: 'T' });
   const next = { ...server(row('r', '172.17.0.3'), master('y')), lastTopologyId: 'T' };
   const [one] = topologies([stopped, next]);
-  expect(one?.nodes.map((n) => [n.name, n.intended, n.answer.kind])).toEqual([
+  expect(one?.nodes.map((n) => [n.name, n.intendedRole, n.pollResult.kind])).toEqual([
     ['m', 'replica', 'notRunning'],
     ['r', 'master', 'data'],
   ]);
@@ -107,9 +109,9 @@ it('a discovered topology has tree rows, but no removal, and no actions on a nod
   const [one] = topologies([m, r, s]).sort((a, b) => b.nodes.length - a.nodes.length);
   if (!one) throw new Error('a topology');
   const whole = topologyRow(one);
-  expect(whole.view.context.split(' ')).not.toContain('removable');
+  expect(whole.appearance.context.split(' ')).not.toContain('removable');
   const rows = (of: typeof whole): (typeof whole)[] => [of, ...of.children.flatMap(rows)];
-  const contexts = new Map(rows(whole).map((x) => [x.view.label, x.view.context.split(' ')]));
+  const contexts = new Map(rows(whole).map((x) => [x.appearance.label, x.appearance.context.split(' ')]));
   expect(contexts.get('r')).toContain('ignorable');
   expect(contexts.get('172.17.0.9:6379')).toEqual(['replica']);
 });

@@ -23,21 +23,28 @@ test.each([
 
 test('client certificates are required unless tls-auth-clients is no or optional', () => {
   const own = { certificate: 's.crt', key: 's.key', passphrase: undefined };
-  expect(read(FILES)?.files).toEqual({ authority: 'ca.crt', own, mutual: true });
+  expect(read(FILES)?.files).toEqual({
+    caCertificate: 'ca.crt',
+    clientCertificate: own,
+    requiresClientCertificate: true,
+  });
   for (const some of ['no', 'optional'])
-    expect(read(`${FILES}tls-auth-clients ${some}`)?.files).toEqual({ authority: 'ca.crt', mutual: false });
+    expect(read(`${FILES}tls-auth-clients ${some}`)?.files).toEqual({
+      caCertificate: 'ca.crt',
+      requiresClientCertificate: false,
+    });
 });
 
 test('the client certificate and its key’s passphrase are preferred to those of the server', () => {
   const client = 'tls-client-cert-file c.crt\ntls-client-key-file c.key\ntls-client-key-file-pass "a b"\n';
   const own = { certificate: 'c.crt', key: 'c.key', passphrase: 'a b' };
-  expect(read(`${FILES}tls-key-file-pass other\n${client}`)?.files.own).toEqual(own);
+  expect(read(`${FILES}tls-key-file-pass other\n${client}`)?.files.clientCertificate).toEqual(own);
 });
 
 test('without a CA file, the server’s own certificate is used as the authority', () => {
   expect(read('tls-port 1\ntls-cert-file s.crt')?.files).toEqual({
-    authority: 's.crt',
-    own: undefined,
-    mutual: true,
+    caCertificate: 's.crt',
+    clientCertificate: undefined,
+    requiresClientCertificate: true,
   });
 });

@@ -87,7 +87,14 @@ it('keeps the id that its sentinel had when a replica returns that was a master 
 
 it('keeps the ids of two topologies whose sentinels take a replica from each other', () => {
   const shared = server(row('a-shared', '172.17.0.2'), replica('172.17.0.3', 6379, { runId: 'shared' }));
-  const entry = { ip: '172.17.0.2', port: 6379, runId: 'shared', flags: ['slave'], linkOk: true, offset: 0 };
+  const entry = {
+    ip: '172.17.0.2',
+    port: 6379,
+    runId: 'shared',
+    flags: ['slave'],
+    isMasterLinkUp: true,
+    offset: 0,
+  };
   const group = (name: string, ...more: ContainerObservation[]): ServerGroup => {
     const view = { masterName: name, masterRunId: `run-${name}`, replicas: [entry] };
     const members = [
@@ -97,9 +104,9 @@ it('keeps the ids of two topologies whose sentinels take a replica from each oth
     ];
     return {
       members,
-      missing: [],
+      missingPeers: [],
       masterNamesBySentinel: new Map(),
-      addresses: new Map(),
+      addressesByMember: new Map(),
       memberByDuplicate: new Map(),
     };
   };

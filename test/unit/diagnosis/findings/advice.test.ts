@@ -22,7 +22,7 @@ const bare = inContainer({ mounts: [] });
 const withoutVolumes = changed(replication(), { n0: bare, n1: bare, n2: bare });
 const otherSentinels = [
   ...peersOf(3),
-  { ip: '10.0.0.99', port: 1, runId: 'gone', flags: ['s_down'], lastHelloMs: 1 },
+  { ip: '10.0.0.99', port: 1, runId: 'gone', flags: ['s_down'], msSinceLastHello: 1 },
 ];
 
 test.each<[string, TopologySnapshot]>([
@@ -39,7 +39,7 @@ test.each<[string, TopologySnapshot]>([
 
 test('advice becomes an error when it stops a failover', () => {
   const t = changed(watched(), {
-    n3: answering(sentinelSays(3, { otherSentinels, quorumVerdict: 'NOQUORUM' })),
+    n3: answering(sentinelSays(3, { otherSentinels, ckquorumReply: 'NOQUORUM' })),
   });
   expect(findingsOf(t)[0]).toMatchObject({ rule: 'stale-sentinels', severity: 'error' });
 });

@@ -11,9 +11,9 @@ import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { changed, container, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
 
 const finding = (id: string, explains: string[] = [], change: Partial<Finding> = {}): Finding => ({
-  ...{ id, rule: id, about: '', severity: 'warning', since: 0, nodes: ['n0'], evidence: [] },
+  ...{ id, rule: id, subjectKey: '', severity: 'warning', since: 0, nodes: ['n0'], evidence: [] },
   ...{ what: text('{0}', id), why: text('{0}', id), remedy: repairRemedy({ kind: 'spreadReplicas' }) },
-  explains: [{ rules: explains as RuleId[], on: ['n0'] }],
+  symptomRules: [{ rules: explains as RuleId[], onlyOnNodeIds: ['n0'] }],
   ...change,
 });
 
@@ -66,6 +66,6 @@ test('the tree and the health quote an unknown fatal line as text, and count its
   expect(render(topologyHealthWithFindings(topology, found).sentence)).toBe('n0 exited: [sealed]');
   expect(render(describeTopologyInRow(replication(), 'error', found))).toBe('1 finding');
   const row = topologyRow(topology, found);
-  expect(row.view.tooltip?.()).toContain('- n0 exited\\: \\[sealed\\]\n  - No master is responding');
-  expect(row.children[0]?.children[0]?.view.description).toBe('exited: [sealed]');
+  expect(row.appearance.tooltip?.()).toContain('- n0 exited\\: \\[sealed\\]\n  - No master is responding');
+  expect(row.children[0]?.children[0]?.appearance.description).toBe('exited: [sealed]');
 });

@@ -29,7 +29,7 @@ test('a healthy cluster has no finding', () => {
 });
 
 const open = (kind: OpenSlot['kind'], peerId: string, slot = 7): OpenSlot[] => [{ slot, kind, peerId }];
-const keys = withEvidence({ strayKeys: [{ slot: 7, keys: 3 }] });
+const keys = withEvidence({ keysInUnassignedOrOpenSlots: [{ slot: 7, keys: 3 }] });
 const hole = (id: string): readonly SlotRange[] | undefined => (id === 'a' ? [[0, 5000]] : undefined);
 const lose = (names: string[]) => (t: TopologySnapshot) =>
   changed(t, Object.fromEntries(names.map((n) => [n, stopped])));
@@ -83,7 +83,7 @@ const CASES: Case[] = [
     'a stopped replica that announces the address of its host',
     { peer: (p) => (p.id === 'b' ? { ...p, ip: '192.168.1.5', port: 7002, flags: ['slave', 'fail'] } : p) },
     [],
-    (t) => changed(t, { n1: (n) => ({ ...stopped(n), addresses: ['192.168.1.5:7002'] }) }),
+    (t) => changed(t, { n1: (n) => ({ ...stopped(n), otherAddresses: ['192.168.1.5:7002'] }) }),
   ],
   [
     'a master without replica',
@@ -138,20 +138,22 @@ const CASES: Case[] = [
     ['misannounced'],
     (t) =>
       changed(t, {
-        n0: withEvidence({ misannounced: { ip: '10.0.0.2', port: 6379, met: 'connect ECONNREFUSED' } }),
+        n0: withEvidence({
+          wrongAnnouncedAddress: { ip: '10.0.0.2', port: 6379, replyOrError: 'connect ECONNREFUSED' },
+        }),
       }),
   ],
   [
     'a node with a copy of its master’s nodes.conf',
     {},
     ['same-node-id'],
-    (t) => changed(t, { n1: (n) => ({ ...n, answer: t.nodes[0]?.answer ?? n.answer }) }),
+    (t) => changed(t, { n1: (n) => ({ ...n, pollResult: t.nodes[0]?.pollResult ?? n.pollResult }) }),
   ],
   [
     'redirections that lead nowhere',
     {},
     ['unreachable-redirection'],
-    (t) => ({ ...t, nodes: t.nodes.map(withEvidence({ addressReachable: false })) }),
+    (t) => ({ ...t, nodes: t.nodes.map(withEvidence({ isContainerAddressReachable: false })) }),
   ],
   [
     'a move that stands still',
@@ -237,7 +239,8 @@ const failedOver = (): TopologySnapshot => {
   const t = cluster({ peer: (p, by) => heir(by)(p) });
   return changed(t, {
     n0: stopped,
-    n1: (n) => (n.answer.kind === 'data' ? { ...n, answer: { ...master(100, [], n.answer.cluster) } } : n),
+    n1: (n) =>
+      n.pollResult.kind === 'data' ? { ...n, pollResult: { ...master(100, [], n.pollResult.cluster) } } : n,
   });
 };
 
@@ -266,10 +269,12 @@ test('a repair that would be refused is not offered', () => {
 });
 
 test('keys in unassigned slots are reported', () => {
-  const t = changed(cluster({ slots: hole }), { n2: withEvidence({ strayKeys: [{ slot: 5002, keys: 4 }] }) });
+  const t = changed(cluster({ slots: hole }), {
+    n2: withEvidence({ keysInUnassignedOrOpenSlots: [{ slot: 5002, keys: 4 }] }),
+  });
   const [found] = evaluateRulesWithoutDelay(t, 1000);
   expect(saidOf(t)).toEqual(['460 slots are unassigned, and some contain keys: 5001–5460']);
-  expect(found?.evidence).toContainEqual({ node: 'n2', words: '(keys in slot 5002: 4)' });
+  expect(found?.evidence).toContainEqual({ node: 'n2', content: '(keys in slot 5002: 4)' });
 });
 
 test('a node that announces an address is not called drifted', () => {
@@ -285,7 +290,7 @@ test('a master whose predecessor is a pod that is down waits for that pod, not f
   });
   const pod = { state: 'running' } as NonNullable<NodeSnapshot['pod']>;
   const answer = { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' } as const;
-  const down = changed(replaced, { n3: (n) => ({ ...n, pod, answer }) });
+  const down = changed(replaced, { n3: (n) => ({ ...n, pod, pollResult: answer }) });
   const [bare] = masterWithoutReplicaRule.find(down);
   expect(bare?.remedy.kind === 'advice' && render(bare.remedy.text)).toMatch(/^Get n3 running first/);
 });

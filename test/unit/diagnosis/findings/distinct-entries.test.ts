@@ -15,7 +15,7 @@ function member(me: string, lost?: string): ClusterMember {
   );
   const self = view?.peers.find(({ id }) => id === me);
   if (!view || !self) throw new Error(`no node ${me}`);
-  return { node: observed(0, { kind: 'pending' }), view, self };
+  return { node: observed(0, { kind: 'pending' }), view, ownEntry: self };
 }
 
 test('what members report about each other is collected once, and again when any view changes', () => {

@@ -22,7 +22,7 @@ const elsewhere = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
   host: n.container?.ip,
   container: undefined,
-  answer: { kind: 'notAsked', reason: 'elsewhere' },
+  pollResult: { kind: 'notAsked', reason: 'elsewhere' },
   evidence: undefined,
 });
 
@@ -34,8 +34,8 @@ const oneOfThree = (peer?: (p: ClusterPeer) => ClusterPeer): TopologySnapshot =>
 const besideContainers = (link: 'up' | 'down') =>
   changed(replication(), {
     n0: elsewhere,
-    n1: answering(replicaWith(0, { link, offset: 100 })),
-    n2: answering(replicaWith(0, { link, offset: 100 })),
+    n1: answering(replicaWith(0, { linkStatus: link, offset: 100 })),
+    n2: answering(replicaWith(0, { linkStatus: link, offset: 100 })),
   });
 
 const takeOver = (t: TopologySnapshot) =>

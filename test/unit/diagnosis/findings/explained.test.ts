@@ -10,7 +10,7 @@ import { requireContainer } from '../../../../src/core/model/topology';
 import { TopologyStore } from '../../../../src/core/monitor/store';
 import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
 import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { createHeadlessApplication, createMonitor } from '../../../../src/features';
+import { createEngineMonitor, createHeadlessApplication } from '../../../../src/features';
 import { runOperation } from '../../../../src/topologies/run-operation';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { answering, changed, cluster, replication, stopped } from '../../../fixtures/offline/broken';
@@ -26,7 +26,7 @@ const exited =
   (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
     container: { ...requireContainer(node), state: 'exited', status: `Exited (${code})` },
-    answer: { kind: 'notRunning', since: 200 },
+    pollResult: { kind: 'notRunning', since: 200 },
   });
 const unlinked = answering(replica(0, 'down'));
 const restart = nodeRestartEffects(replication(), ['t/n0']);
@@ -69,9 +69,13 @@ test('a move explains only the slots that it moves', () => {
 
 test('an operation explains nothing once it has failed or is canceled, and only for a while after a success', async () => {
   vi.useFakeTimers();
-  const app = createHeadlessApplication(createMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
+  const app = createHeadlessApplication(
+    createEngineMonitor({ endpoint: offline, log: silentLog }),
+    'here',
+    '0',
+  );
   onTestFinished(() => {
-    app.sessions.dispose();
+    app.engineSessions.dispose();
     vi.useRealTimers();
   });
   const { store } = app.monitor;
@@ -80,11 +84,11 @@ test('an operation explains nothing once it has failed or is canceled, and only 
   const level = () => store.topologies.map((one) => displayStateOf(one, []).health.level).join();
   const run = (act: (cancel: () => void) => Promise<void>): Promise<void> => {
     const control = new AbortController();
-    const operation = { signal: control.signal, step: () => {} };
+    const operation = { signal: control.signal, reportStep: () => {} };
     return runOperation(
       app,
       topology,
-      { progressTitle: doing, effects: restart, exclusive: false },
+      { progressTitle: doing, intendedEffects: restart, takesLock: false },
       operation,
       () => act(() => control.abort()),
     );
@@ -123,5 +127,8 @@ test('a topology’s row stops saying that there is no master with the first ans
     changed(away, { n1: answering(master(100, [[2, 100]])), n2: answering(replica(1)) }).nodes,
   );
   const [row] = store.topologies.map((one) => topologyRow(one, diagnostics.findingsOf('t')));
-  expect(row?.view).toMatchObject({ level: 'warning', spoken: expect.stringContaining('n1 is master') });
+  expect(row?.appearance).toMatchObject({
+    level: 'warning',
+    spoken: expect.stringContaining('n1 is master'),
+  });
 });

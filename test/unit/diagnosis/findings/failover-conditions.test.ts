@@ -9,7 +9,7 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../s
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateFailoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
-import { describeFailoverOutlook } from '../../../../src/diagnosis/findings/outlook/failover-outlook';
+import { describeFailoverReadiness } from '../../../../src/diagnosis/findings/outlook/failover-outlook';
 import { findForeignSentinels } from '../../../../src/diagnosis/findings/sentinel/foreign-sentinels';
 import { renderDiagnosisMarkdown } from '../../../../src/diagnosis/reports/diagnostics-report';
 import {
@@ -47,7 +47,7 @@ const listed = (n: number) => ({
   port: 6379 + n,
   runId: `n${n}`,
   flags: ['slave'],
-  linkOk: true,
+  isMasterLinkUp: true,
   offset: 0,
 });
 
@@ -55,15 +55,15 @@ const saying =
   (view: Partial<SentinelView>): Change =>
   (node) => ({
     ...node,
-    answer: sentinelSays(node.index, { masterRunId: 'n0', replicas: [listed(1), listed(2)], ...view }),
+    pollResult: sentinelSays(node.index, { masterRunId: 'n0', replicas: [listed(1), listed(2)], ...view }),
   });
 
 /** With all evidence, and a run id for each server. */
 function examined(t: TopologySnapshot): TopologySnapshot {
   const nodes = t.nodes.map(having({ deniedCommands: [], missingCommands: [] })).map((node) => {
-    const { answer, name } = node;
+    const { pollResult: answer, name } = node;
     return answer.kind === 'data'
-      ? { ...node, answer: { ...answer, server: { ...answer.server, runId: name } } }
+      ? { ...node, pollResult: { ...answer, server: { ...answer.server, runId: name } } }
       : node;
   });
   return { ...t, nodes };
@@ -86,7 +86,7 @@ const refusal = (change: Partial<AclLogEntry>): AclLogEntry => ({
   ...change,
 });
 
-const restricted = { file: undefined, deniedCommands: [{ user: 'peer', commands: [VOTE] }] };
+const restricted = { sentinelConfigFile: undefined, deniedCommands: [{ user: 'peer', commands: [VOTE] }] };
 
 test('every condition is confirmed for working topologies', () => {
   expect([conditionsOf(working()).length, doubtsOf(working())]).toEqual([9, []]);
@@ -100,19 +100,24 @@ test.each<[string, Record<string, Change>, string[]]>([
   ['CONFIG is refused', { n1: having({ config: undefined }) }, ['logins notChecked', 'writes notChecked']],
   [
     'a command is renamed, and the sentinels’ files cannot be read',
-    { n1: having({ missingCommands: ['config|rewrite'] }), ...on(SENTINELS, having({ file: undefined })) },
+    {
+      n1: having({ missingCommands: ['config|rewrite'] }),
+      ...on(SENTINELS, having({ sentinelConfigFile: undefined })),
+    },
     ['commands notChecked'],
   ],
   [
     'a sentinel counts a peer that was not asked',
     {
-      n3: saying({ otherSentinels: [...peersOf(3), { ...listed(9), flags: ['sentinel'], lastHelloMs: 0 }] }),
+      n3: saying({
+        otherSentinels: [...peersOf(3), { ...listed(9), flags: ['sentinel'], msSinceLastHello: 0 }],
+      }),
     },
     ['peers notChecked'],
   ],
   [
     'a lookup could not be tried',
-    { n3: having({ lookup: { name: 'n0', at: 1, blocks: undefined } }) },
+    { n3: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: undefined } }) },
     ['names notChecked'],
   ],
   [
@@ -122,18 +127,23 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
   [
     'lookups block, and it is not known whether a sentinel has a name',
-    { n3: having({ mayHideHostnames: true, lookup: { name: 'n0', isGuess: true, at: 1, blocks: true } }) },
+    {
+      n3: having({
+        mayHideHostnames: true,
+        dnsLookup: { name: 'n0', isGuess: true, at: 1, wouldBlock: true },
+      }),
+    },
     ['names notChecked'],
   ],
   [
     'a sentinel that resolves names is known to have an address',
-    { n3: having({ mayHideHostnames: true, lookup: { name: '10.0.0.2', at: 1, blocks: undefined } }) },
+    { n3: having({ mayHideHostnames: true, dnsLookup: { name: '10.0.0.2', at: 1, wouldBlock: undefined } }) },
     [],
   ],
-  ['lookups fail at once', { n3: having({ lookup: { name: 'n0', at: 1, blocks: false } }) }, []],
+  ['lookups fail at once', { n3: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: false } }) }, []],
   [
     'a refusal is on record, but the permission has been granted',
-    on(SENTINELS, having({ file: undefined, aclLog: [refusal({})] })),
+    on(SENTINELS, having({ sentinelConfigFile: undefined, aclLog: [refusal({})] })),
     [],
   ],
   [
@@ -152,10 +162,13 @@ const inContainerOfMaster: Change = (node) => ({
 });
 
 const onValkey9: Change = (node) =>
-  node.answer.kind === 'sentinel'
+  node.pollResult.kind === 'sentinel'
     ? {
         ...node,
-        answer: { ...node.answer, server: { ...node.answer.server, product: 'valkey', version: '9.0.0' } },
+        pollResult: {
+          ...node.pollResult,
+          server: { ...node.pollResult.server, product: 'valkey', version: '9.0.0' },
+        },
       }
     : node;
 
@@ -170,8 +183,8 @@ test.each<[string, string, Record<string, Change>]>([
       ...on(SENTINELS, onValkey9),
     },
   ],
-  ['names', 'slow-lookups', on(SENTINELS, having({ lookup: { name: 'n0', at: 1, blocks: true } }))],
-  ['names', 'slow-lookups', { n1: having({ lookup: { name: 'n0', at: 1, blocks: true } }) }],
+  ['names', 'slow-lookups', on(SENTINELS, having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: true } }))],
+  ['names', 'slow-lookups', { n1: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: true } }) }],
   ['quorum', 'sentinels-with-master', on(['n3', 'n4'], inContainerOfMaster)],
   [
     'peers',
@@ -190,13 +203,13 @@ test.each<[string, string, Record<string, Change>]>([
 ])('%s is violated by %s', (id, rule, changes) => {
   const t = changed(working(), changes);
   expect(doubtsOf(t)).toEqual([`${id} violated`]);
-  expect(conditionsOf(t).flatMap(({ findings }) => findings.map((found) => found.split('/')[0]))).toEqual([
-    rule,
-  ]);
+  expect(
+    conditionsOf(t).flatMap(({ findingIds: findings }) => findings.map((found) => found.split('/')[0])),
+  ).toEqual([rule]);
   expect(topologyHealthWithFindings(t, findingsOf(t)).level).not.toBe('ok');
 });
 
-const NO_QUORUM = { quorumVerdict: 'NOQUORUM 1 usable Sentinels.' };
+const NO_QUORUM = { ckquorumReply: 'NOQUORUM 1 usable Sentinels.' };
 
 test.each<[string, Record<string, Change>, RegExp]>([
   ['all is well', {}, /\? Yes$/],
@@ -227,11 +240,11 @@ test.each<[string, Record<string, Change>, RegExp]>([
   ],
   [
     'a certain obstacle follows a doubt',
-    { n3: saying(NO_QUORUM), n1: having({ lookup: { name: 'n0', at: 1, blocks: true } }) },
+    { n3: saying(NO_QUORUM), n1: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: true } }) },
     /\? No: .*n1/,
   ],
 ])('whether a failover would work is answered if %s', (_, changes, answer) => {
-  expect(render(describeFailoverOutlook(conditionsOf(changed(working(), changes))))).toMatch(answer);
+  expect(render(describeFailoverReadiness(conditionsOf(changed(working(), changes))))).toMatch(answer);
 });
 
 const paused: Change = (node) => ({
@@ -243,7 +256,7 @@ const paused: Change = (node) => ({
 const gone: Change = (node) => ({
   ...stopped(node),
   evidence: { at: 1 },
-  addresses: [],
+  otherAddresses: [],
   container: { ...requireContainer(stopped(node)), ip: undefined },
 });
 
@@ -271,13 +284,13 @@ test.each([
   '%s: the failover outlook already takes into account that %s are %s, before the others notice',
   (shape, names, _, change, answer) => {
     const t = changed(SHAPES[shape](), on(names.split(' '), change));
-    expect(render(describeFailoverOutlook(evaluateFailoverConditions(t, [])))).toMatch(answer);
+    expect(render(describeFailoverReadiness(evaluateFailoverConditions(t, [])))).toMatch(answer);
   },
 );
 
 test('two masters promise no failover, also before they are a finding', () => {
   const t = changed(working(), { n2: answering(master()) });
-  expect(render(describeFailoverOutlook(evaluateFailoverConditions(t, [])))).toMatch(
+  expect(render(describeFailoverReadiness(evaluateFailoverConditions(t, [])))).toMatch(
     /\? Unknown: more than one node is master: n0, n2$/,
   );
 });
@@ -311,7 +324,7 @@ test('a cluster that was created without replicas is healthy, but promises no fa
   const whole = examined(cluster({ peer: (peer) => (peer.masterId ? undefined : peer) }));
   const nodes = whole.nodes
     .filter(({ index }) => index % 2 === 0)
-    .map((n) => ({ ...n, intended: 'master' as const }));
+    .map((n) => ({ ...n, intendedRole: 'master' as const }));
   const t = { ...whole, nodes };
   const conditions = conditionsOf(t);
   expect(healthHeadline(topologyHealthWithFindings(t, findingsOf(t)), conditions)).toBe(
@@ -320,7 +333,14 @@ test('a cluster that was created without replicas is healthy, but promises no fa
   expect(failoverConditionLines(conditions).join('\n')).toMatch(
     /violated +Every master has a replica.*\n +n0, n2, n4 would have no replica to elect/,
   );
-  expect(renderDiagnosisMarkdown(t, [], { now: 0, engine: '', extensionVersion: '', conditions })).toContain(
+  expect(
+    renderDiagnosisMarkdown(t, [], {
+      now: 0,
+      engine: '',
+      extensionVersion: '',
+      failoverConditions: conditions,
+    }),
+  ).toContain(
     '| Every master has a replica that can be elected | violated: n0, n2, n4 would have no replica to elect |',
   );
 });
@@ -329,7 +349,9 @@ test('the cluster bus is not confirmed while all nodes wait for replies to their
   const t = examined(
     cluster({ peer: (p, by) => (p.id !== by ? { ...p, flags: [...p.flags, 'fail?'] } : p) }),
   );
-  const nodes = t.nodes.map(having({ misannounced: { ip: '10.0.0.99', port: 7000, met: 'no reply' } }));
+  const nodes = t.nodes.map(
+    having({ wrongAnnouncedAddress: { ip: '10.0.0.99', port: 7000, replyOrError: 'no reply' } }),
+  );
   expect(doubtsOf({ ...t, nodes })).toContain('votes violated');
 });
 
@@ -365,7 +387,7 @@ test('sentinels are foreign if they share votes or a replica, but not in the mid
 test('a stopped replica is named as what cuts its own replica off', () => {
   const t = changed(working(), {
     n1: stopped,
-    n2: answering(replicaWith(1, { link: 'down', linkDownSeconds: 12 })),
+    n2: answering(replicaWith(1, { linkStatus: 'down', linkDownSeconds: 12 })),
   });
   expect(findingsOf(t)[0]).toMatchObject({
     rule: 'upstream-away',
@@ -381,7 +403,7 @@ test('a failed login on record explains a link that is down, but only while it i
       examined(
         changed(working(), {
           n0: having({ config, aclLog: [refusal({ reason: 'auth', host: '10.0.0.3', ageSeconds })] }),
-          n1: (node) => having({ config: undefined })(answering(replicaWith(0, { link }))(node)),
+          n1: (node) => having({ config: undefined })(answering(replicaWith(0, { linkStatus: link }))(node)),
         }),
       ),
     );
@@ -428,11 +450,11 @@ test('sentinels that do not know the command SENTINEL are told to remove its ren
 test('if only a replica rejects the sentinels’ login, all of them are named, and the replica is to be changed', () => {
   const rejecting = having({
     config: undefined,
-    access: undefined,
+    authRules: undefined,
     aclLog: [refusal({ reason: 'auth', object: 'auth', user: undefined })],
   });
   const missingIt: Change = (node) =>
-    having({ file: undefined })(
+    having({ sentinelConfigFile: undefined })(
       saying({ replicas: [{ ...listed(1), flags: ['s_down', 'slave', 'disconnected'] }, listed(2)] })(node),
     );
   const t = changed(working(), { n1: rejecting, ...on(SENTINELS, missingIt) });
@@ -447,8 +469,11 @@ test('if only a replica rejects the sentinels’ login, all of them are named, a
 test('nothing is confirmed for cluster nodes that have not met', () => {
   const alone = examined(cluster({ peer: (peer, by) => (peer.id === by ? peer : undefined) }));
   const withoutSlots: Change = (node) =>
-    node.answer.kind === 'data' && node.answer.cluster
-      ? { ...node, answer: { ...node.answer, cluster: { ...node.answer.cluster, slotsAssigned: 0 } } }
+    node.pollResult.kind === 'data' && node.pollResult.cluster
+      ? {
+          ...node,
+          pollResult: { ...node.pollResult, cluster: { ...node.pollResult.cluster, slotsAssigned: 0 } },
+        }
       : node;
   expect(conditionsOf({ ...alone, nodes: alone.nodes.map(withoutSlots) })).toEqual([]);
 });

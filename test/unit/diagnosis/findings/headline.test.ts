@@ -30,12 +30,12 @@ function sentinelsSay(view: Partial<SentinelView>): Record<string, (node: NodeSn
 function headline(topology: TopologySnapshot): string[] {
   const outage = outageOf(topology);
   return outage
-    ? [render(outage.sentence), render(outage.whatToDo), topologyRow(topology).view.description ?? '']
+    ? [render(outage.sentence), render(outage.whatToDo), topologyRow(topology).appearance.description ?? '']
     : [];
 }
 
 test('when the old master returns, clients are still sent to the master of the sentinels', () => {
-  const old = { ip: '10.0.0.2', port: 6379, runId: '', flags: ['slave'], linkOk: false, offset: 0 };
+  const old = { ip: '10.0.0.2', port: 6379, runId: '', flags: ['slave'], isMasterLinkUp: false, offset: 0 };
   const topology = changed(watched(), {
     n0: answering(master()),
     n1: answering(master(100, [[2, 100]])),
@@ -58,8 +58,8 @@ test('no replica is taking over if all are down, and the stopped nodes are the o
   const topology = changed(flagged({ a: 'fail', b: 'fail' }), { n0: stopped, n1: stopped });
   expect(headline(topology)).toEqual(['n0 and its replica are both down', 'Start n0', 'slots not served']);
   const [lost, living] = topologyRow(topology, findingsOf(topology)).children;
-  expect(lost?.children.map(({ view }) => view.level)).toEqual(['error', 'error']);
-  expect(living?.view.level).toBe('warning');
+  expect(lost?.children.map(({ appearance: view }) => view.level)).toEqual(['error', 'error']);
+  expect(living?.appearance.level).toBe('warning');
 });
 
 test('a cluster replica is taking over only if it may', () => {

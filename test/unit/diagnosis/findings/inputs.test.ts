@@ -3,7 +3,7 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { describeCheckGaps, findCheckGaps } from '../../../../src/diagnosis/findings/inputs';
+import { describeUncheckedInputs, findUncheckedInputs } from '../../../../src/diagnosis/findings/inputs';
 import {
   type ClusterChange,
   changed,
@@ -15,7 +15,7 @@ import {
 import { undeclaredReads } from './undeclared-reads';
 
 function notChecked(t: TopologySnapshot) {
-  const line = describeCheckGaps(findCheckGaps(t, ALL_RULES));
+  const line = describeUncheckedInputs(findUncheckedInputs(t, ALL_RULES));
   return line && render(line);
 }
 
@@ -27,7 +27,7 @@ function throughOneNode(change?: ClusterChange): TopologySnapshot {
       host: n.container?.ip,
       container: undefined,
       evidence: undefined,
-      answer: i === 0 ? n.answer : { kind: 'notAsked', reason: 'outOfReach' },
+      pollResult: i === 0 ? n.pollResult : { kind: 'notAsked', reason: 'outOfReach' },
     }),
   );
   return { ...t, origin: 'address', nodes };
@@ -47,7 +47,7 @@ test('a node that refuses CONFIG is named, with the rules that need it', () => {
   expect(notChecked(t)).toBeUndefined();
   const refusing = changed(t, { n1: withEvidence({ deniedCommands: [], config: undefined }) });
   expect(notChecked(refusing)).toBe('Not checked: the settings of n1 (CONFIG GET is not available)');
-  expect(findCheckGaps(refusing, ALL_RULES)[0]?.rules).toContain('failover-login');
+  expect(findUncheckedInputs(refusing, ALL_RULES)[0]?.rules).toContain('failover-login');
 });
 
 test('a healthy cluster seen through one node raises no alarm, and claims nothing about its replicas', () => {

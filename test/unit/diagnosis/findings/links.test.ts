@@ -43,7 +43,7 @@ const LINKS = {
   replication: {
     to: 'n0',
     rule: 'sync-fails',
-    t: changed(replication(), { n1: answering(replicaWith(0, { link: 'down' })) }),
+    t: changed(replication(), { n1: answering(replicaWith(0, { linkStatus: 'down' })) }),
   },
   monitoring: {
     to: 'n0',
@@ -128,11 +128,17 @@ test('a router’s address is blamed only once a node has failed to reach it', (
 test('a missing password is also named while the replica tries again', () => {
   const locked = changed(replication(), {
     n0: (n) =>
-      withConfig({ access: { unnamed: 'password', users: ['default'] } })({ ...n, answer: master() }),
+      withConfig({ authRules: { defaultUserAccess: 'password', users: ['default'] } })({
+        ...n,
+        pollResult: master(),
+      }),
   });
-  const trying = { syncInProgress: true, sync: { readBytes: 0, totalBytes: 'preparing' } } as const;
+  const trying = {
+    syncInProgress: true,
+    fullSyncProgress: { readBytes: 0, totalBytes: 'preparing' },
+  } as const;
   for (const state of [{}, trying]) {
-    const t = changed(locked, { n1: answering(replicaWith(0, { link: 'down', ...state })) });
+    const t = changed(locked, { n1: answering(replicaWith(0, { linkStatus: 'down', ...state })) });
     expect(findingsOf(t)[0]?.id).toBe('link-without-password/t/n1');
   }
 });
@@ -168,16 +174,16 @@ test('a TLS server that hangs up is suspected to be full only if it sets maxclie
 
 test('in a chain, only the first broken link is a cause', () => {
   const t = changed(replication(), {
-    n1: answering(replicaWith(0, { link: 'down', masterPort: 7000 })),
-    n2: answering(replicaWith(1, { link: 'down' })),
+    n1: answering(replicaWith(0, { linkStatus: 'down', masterPort: 7000 })),
+    n2: answering(replicaWith(1, { linkStatus: 'down' })),
   });
   expect(alarms(t)).toEqual([expect.stringContaining('link-wrong-port: n1')]);
 });
 
 test('a finding about several pairs of nodes quotes each node once', () => {
-  const access = { unnamed: 'password', users: ['default'] } as const;
-  const locked = withConfig({ access, masterLogin: { user: undefined } });
-  const t = changed(watched(), { n0: withConfig({ access }), n1: locked, n2: locked });
+  const access = { defaultUserAccess: 'password', users: ['default'] } as const;
+  const locked = withConfig({ authRules: access, masterLogin: { user: undefined } });
+  const t = changed(watched(), { n0: withConfig({ authRules: access }), n1: locked, n2: locked });
   const quoted = findingsOf(t).find(({ rule }) => rule === 'failover-login')?.evidence ?? [];
   expect(quoted.filter(({ node }) => node === 'n0')).toHaveLength(1);
 });
@@ -195,8 +201,8 @@ test.each([
   ['7.0.15', '127.0.0.1 10.0.0.5', false],
 ])('on %s, “bind %s” is why a sentinel reaches nobody: %s', (version, bind, isCause) => {
   const withVersion = (node: NodeSnapshot): NodeSnapshot =>
-    node.answer.kind === 'sentinel'
-      ? { ...node, answer: { ...node.answer, server: { ...node.answer.server, version } } }
+    node.pollResult.kind === 'sentinel'
+      ? { ...node, pollResult: { ...node.pollResult, server: { ...node.pollResult.server, version } } }
       : node;
   const t = set(changed(LINKS.monitoring.t, { n3: withVersion }), ({ name }) =>
     name === 'n3' ? { bind } : {},
@@ -215,7 +221,7 @@ test.each<[string, string, string | undefined, string]>([
   'a replica whose master is at its own port of %s is said to follow itself only if it listens there',
   (_, masterHost, bind, rule) => {
     const silent = observed(0, { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' });
-    const replica = observed(1, replicaWith(0, { link: 'down', linkDownSeconds: 9, masterHost }));
+    const replica = observed(1, replicaWith(0, { linkStatus: 'down', linkDownSeconds: 9, masterHost }));
     const nodes = [
       { ...silent, container: undefined, host: masterHost },
       {
@@ -237,7 +243,7 @@ test.each([
   'on the built-in engine, a replica that misses its master at %s follows itself only if that is 127.0.0.1',
   (masterHost, rule) => {
     const silent = { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' } as const;
-    const unlinked = replicaWith(0, { link: 'down', linkDownSeconds: 9, masterHost });
+    const unlinked = replicaWith(0, { linkStatus: 'down', linkDownSeconds: 9, masterHost });
     const nodes = [silent, unlinked].map((answer, n) =>
       observed(n, answer, { port: 6379, container: { ip: `127.77.0.${n + 2}` } }),
     );
@@ -250,7 +256,7 @@ const dualStack = (bind: string) =>
     settings: { port: '6379', bind },
     container: {
       ...container,
-      networks: [{ name: 't', address: '10.0.0.2', ipv6: 'fd00::2', isFixed: true }],
+      networks: [{ name: 't', address: '10.0.0.2', ipv6: 'fd00::2', isStatic: true }],
     },
   });
 
@@ -265,7 +271,7 @@ test.each(['0.0.0.0', '0.0.0.0 ::1'])(
     const sentinels = changed(watched(), { n0: dualStack(bind), ...Object.fromEntries(lost) });
     expect(alarms(sentinels)[0]).toContain(cause);
     expect(findingsOf(sentinels)[0]?.remedy).toMatchObject({ repair: { kind: 'monitorMaster' } });
-    const unlinked = answering(replicaWith(0, { link: 'down', masterHost: 'fd00::2' }));
+    const unlinked = answering(replicaWith(0, { linkStatus: 'down', masterHost: 'fd00::2' }));
     const replica = changed(replication(), { n0: dualStack(bind), n1: unlinked });
     expect(alarms(replica)[0]).toContain(cause);
     expect(findingsOf(replica)[0]?.remedy).toMatchObject({ repair: { kind: 'repoint' } });

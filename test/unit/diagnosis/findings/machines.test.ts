@@ -8,7 +8,7 @@ import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import { assertAllNodesReady } from '../../../../src/topologies/apply/plan-apply';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
-import { describeAdditionObstacle } from '../../../../src/topologies/scaling/plan-addition';
+import { whyCannotAddNodes } from '../../../../src/topologies/scaling/plan-addition';
 import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import {
   answering,
@@ -29,7 +29,10 @@ const on = (machines: string, t: TopologySnapshot, away = ''): TopologySnapshot 
   ...t,
   nodes: t.nodes.map((node, i) => {
     const machine = machines[i] ?? '';
-    return { ...node, container: { ...requireContainer(node), machine, machineIsAway: machine === away } };
+    return {
+      ...node,
+      container: { ...requireContainer(node), machine, isMachineUnreachable: machine === away },
+    };
   }),
 });
 
@@ -56,7 +59,7 @@ test('if most masters are on one machine, the repair fails one of them over to a
   expect(planned.steps.map((step) => [step.kind, step.node.name, ...formatStepCommands(step)])).toEqual([
     ['failOver', 'n1', 'CLUSTER FAILOVER'],
   ]);
-  expect(planned.costs.map((text) => render(text))).toContain('No acknowledged write is lost');
+  expect(planned.sideEffects.map((text) => render(text))).toContain('No acknowledged write is lost');
 });
 
 test.each([
@@ -77,7 +80,7 @@ test.each([
 
 function sevenSentinels(quorum: number): TopologySnapshot {
   const sentinels = [3, 4, 5, 6, 7, 8, 9].map((n) =>
-    observed(n, sentinelSays(n, { quorum }), { intended: 'sentinel', shard: undefined }),
+    observed(n, sentinelSays(n, { quorum }), { intendedRole: 'sentinel', shard: undefined }),
   );
   return { ...watched(), nodes: [...replication().nodes, ...sentinels] };
 }
@@ -146,7 +149,7 @@ test('a machine that does not respond is one finding, before and after others ta
     },
   });
   const lead = (n: NodeSnapshot): NodeSnapshot =>
-    n.answer.kind === 'data' ? { ...n, answer: master(100, [], n.answer.cluster) } : n;
+    n.pollResult.kind === 'data' ? { ...n, pollResult: master(100, [], n.pollResult.cluster) } : n;
   const after = on('abbcca', changed(promoted, { n1: silent, n2: silent, n3: lead }), 'b');
   expect(saidOf(after)).toEqual([said]);
 });
@@ -154,11 +157,15 @@ test('a machine that does not respond is one finding, before and after others ta
 test('nodes on a machine that was down when we connected are not taken for gone', () => {
   const failed = clusterPeer('z', { ip: '10.0.0.99', flags: ['slave', 'fail'] });
   const absentMachines = [{ name: 'd', address: '192.168.0.4', state: 'down' }] as const;
-  const t = { ...on('abbcca', cluster({ more: [failed] })), unseenMachines: ['d'], absentMachines };
+  const t = {
+    ...on('abbcca', cluster({ more: [failed] })),
+    machinesDownAtConnect: ['d'],
+    unreachableMachines: absentMachines,
+  };
   expect(saidOf(t)).toEqual([
     'The machine d is not responding, and more nodes of this topology may be on it',
   ]);
-  const obstacle = describeAdditionObstacle(
+  const obstacle = whyCannotAddNodes(
     { ...t, spec: defaultSpec('cluster', 't', 'redis:8.0') },
     { kind: 'shard', replicas: 0 },
   );
@@ -167,7 +174,7 @@ test('nodes on a machine that was down when we connected are not taken for gone'
 
 test('in plain replication, a lost machine is named before the Swarm has marked it down', () => {
   const absentMachines = [{ name: 'c', address: '192.168.0.3', state: 'unreachable' }] as const;
-  const whole = { ...on('abc', replication()), absentMachines };
+  const whole = { ...on('abc', replication()), unreachableMachines: absentMachines };
   const without = (name: string) => ({ ...whole, nodes: whole.nodes.filter((node) => node.name !== name) });
   const said = 'The machine c is not responding, and more nodes of this topology may be on it';
   expect(saidOf(without('n2'))).toContain(said);
@@ -181,10 +188,10 @@ const contextless = [{ name: 'c', address: '192.168.0.3', state: 'unreachable' }
 function withUnlistedReplica(port: number): TopologySnapshot {
   const { nodes, ...whole } = on('aba', replication());
   const listed = nodes.slice(0, 2).map((node): NodeSnapshot => {
-    const { answer } = node;
-    if (answer.kind !== 'data' || answer.replication.role !== 'master') return node;
-    const replicas = answer.replication.replicas.map((one, i) => (i === 1 ? { ...one, port } : one));
-    return { ...node, answer: { ...answer, replication: { ...answer.replication, replicas } } };
+    const { pollResult } = node;
+    if (pollResult.kind !== 'data' || pollResult.replication.role !== 'master') return node;
+    const replicas = pollResult.replication.replicas.map((one, i) => (i === 1 ? { ...one, port } : one));
+    return { ...node, pollResult: { ...pollResult, replication: { ...pollResult.replication, replicas } } };
   });
   return { ...whole, nodes: listed, spec: defaultSpec('replication', 't', 'redis:8.0') };
 }
@@ -193,22 +200,22 @@ test.each([
   ['is not ours, and a machine is down', 6379, 'down'],
   ['may be ours, on a machine without a Docker context', 6381, 'unreachable'],
 ] as const)('changes are refused beside an unlisted replica that %s', (_, port, state) => {
-  const t = { ...withUnlistedReplica(port), absentMachines: [{ ...contextless[0], state }] };
-  const obstacle = describeAdditionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' });
+  const t = { ...withUnlistedReplica(port), unreachableMachines: [{ ...contextless[0], state }] };
+  const obstacle = whyCannotAddNodes(t, { kind: 'replica', masterId: t.nodes[0]?.id ?? '' });
   expect(obstacle && render(obstacle)).toContain('The machine c');
   expect(() => assertAllNodesReady(t)).toThrow('while c is not responding');
 });
 
 test('a machine without a Docker context prevents no change beside a replica that is not ours', () => {
-  const t = { ...withUnlistedReplica(6379), absentMachines: contextless };
-  expect(describeAdditionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' })).toBeUndefined();
+  const t = { ...withUnlistedReplica(6379), unreachableMachines: contextless };
+  expect(whyCannotAddNodes(t, { kind: 'replica', masterId: t.nodes[0]?.id ?? '' })).toBeUndefined();
   expect(() => assertAllNodesReady(t)).not.toThrow();
 });
 
 test('a sentinel on a machine without a Docker context prevents a change', () => {
   const whole = {
     ...watched(),
-    absentMachines: contextless,
+    unreachableMachines: contextless,
     spec: defaultSpec('sentinel', 't', 'redis:8.0'),
   };
   expect(() => assertAllNodesReady(whole)).not.toThrow();
@@ -240,17 +247,21 @@ test('a machine without a Docker context hides only those stale entries of senti
   function staleWith(replicaPort: number, sentinelPort: number, state: 'down' | 'unreachable'): string[] {
     const ghost = { ip: '10.0.0.99', runId: 'gone', flags: ['s_down'] };
     const withGhosts = (node: NodeSnapshot): NodeSnapshot => {
-      if (node.answer.kind !== 'sentinel') return node;
-      const views = node.answer.views.map((view) => ({
+      if (node.pollResult.kind !== 'sentinel') return node;
+      const views = node.pollResult.masterViews.map((view) => ({
         ...view,
-        replicas: [...view.replicas, { ...ghost, port: replicaPort, linkOk: false, offset: 0 }],
-        otherSentinels: [...view.otherSentinels, { ...ghost, port: sentinelPort, lastHelloMs: 60_000 }],
+        replicas: [...view.replicas, { ...ghost, port: replicaPort, isMasterLinkUp: false, offset: 0 }],
+        otherSentinels: [...view.otherSentinels, { ...ghost, port: sentinelPort, msSinceLastHello: 60_000 }],
       }));
-      return { ...node, answer: { ...node.answer, views } };
+      return { ...node, pollResult: { ...node.pollResult, masterViews: views } };
     };
     const absentMachines = [{ ...contextless[0], state }];
     const spec = defaultSpec('sentinel', 't', 'redis:8.0');
-    return findingsOf({ ...changed(watched(), { n4: withGhosts }), absentMachines, spec })
+    return findingsOf({
+      ...changed(watched(), { n4: withGhosts }),
+      unreachableMachines: absentMachines,
+      spec,
+    })
       .map(({ rule }) => rule)
       .filter((rule) => rule.startsWith('stale-'))
       .sort();

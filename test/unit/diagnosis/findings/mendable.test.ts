@@ -5,7 +5,7 @@ import { text } from '../../../../src/core/model/text';
 const finding = (rule: string, about: string): RepairableFinding => ({
   id: `${rule}/${about}`,
   rule,
-  about,
+  subjectKey: about,
   since: 0,
   severity: 'error',
   what: text('Stop'),

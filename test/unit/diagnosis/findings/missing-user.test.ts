@@ -21,10 +21,16 @@ test.each([
   'default user: %s; a replica that sends “%s” without a user name is told why its login fails',
   (unnamed, fingerprint, said) => {
     const t = changed(replication(), {
-      n0: withConfig({ access: { unnamed, users: ['default', 'repl'], passwords } }),
+      n0: withConfig({
+        authRules: {
+          defaultUserAccess: unnamed,
+          users: ['default', 'repl'],
+          passwordFingerprints: passwords,
+        },
+      }),
       n1: (node) =>
-        withConfig({ masterLogin: { user: undefined, fingerprint } })(
-          answering(replicaWith(0, { link: 'down', linkDownSeconds: -1 }))(node),
+        withConfig({ masterLogin: { user: undefined, passwordFingerprint: fingerprint } })(
+          answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: -1 }))(node),
         ),
     });
     expect(saidOf(t)).toContainEqual(expect.stringMatching(said));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ModulesEvidence } from '../../../../src/core/model/observed/evidence/engine';
+import type { DuplicateModulesEvidence } from '../../../../src/core/model/observed/evidence/engine';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
@@ -8,15 +8,15 @@ import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import { changed, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
 
-const modules: ModulesEvidence = {
-  from: ['/modules'],
+const modules: DuplicateModulesEvidence = {
+  modulePaths: ['/modules'],
   configFile: '/data/redis.conf',
   lines: ['loadmodule /modules/a.so'],
-  ended: undefined,
+  exitMessage: undefined,
 };
-const affected = withEvidence({ modules });
+const affected = withEvidence({ duplicateModules: modules });
 const ended = (n: NodeSnapshot) =>
-  withEvidence({ modules: { ...modules, ended: "Can't load module" } })(stopped(n));
+  withEvidence({ duplicateModules: { ...modules, exitMessage: "Can't load module" } })(stopped(n));
 const restarting = (n: NodeSnapshot): NodeSnapshot => ({
   ...ended(n),
   container: { ...requireContainer(n), state: 'restarting' },

@@ -64,7 +64,7 @@ test.each<[string, Partial<ClusterPeer>]>([
 test('a bus that is looked for at this machine, where it is not published, is no outdated address', () => {
   const unpublished = withEvidence({
     settings: { port: '6379' },
-    container: { ...container, ports: [{ inside: 6379, outside: 6379, on: '' }] },
+    container: { ...container, ports: [{ containerPort: 6379, hostPort: 6379, hostIp: '' }] },
   });
   const t = changed(listing({ ip: GATEWAY, linkConnected: false }), { n0: unpublished });
   expect(rulesOf(t)).toEqual(['bus-unreachable']);
@@ -79,14 +79,14 @@ const silent = (change: Partial<SentinelPeer>): SentinelPeer => ({
   port: 26_379,
   runId: 'far',
   flags: ['s_down', 'sentinel'],
-  lastHelloMs: 60_000,
-  lastReplyMs: 60_000,
+  msSinceLastHello: 60_000,
+  msSinceLastReply: 60_000,
   ...change,
 });
 
 const counting = (peer: SentinelPeer, masterIp = '10.0.0.2'): TopologySnapshot =>
   changed(found(watched()), {
-    n0: (n) => ({ ...n, addresses: [`${masterIp}:6379`] }),
+    n0: (n) => ({ ...n, otherAddresses: [`${masterIp}:6379`] }),
     ...Object.fromEntries(
       [3, 4, 5].map((n) => [
         `n${n}`,
@@ -96,13 +96,15 @@ const counting = (peer: SentinelPeer, masterIp = '10.0.0.2'): TopologySnapshot =
   });
 
 test('a sentinel whose hello messages arrive is running, and a reset is no cure', () => {
-  const t = counting(silent({ lastHelloMs: 900 }));
+  const t = counting(silent({ msSinceLastHello: 900 }));
   expect(rulesOf(t)).toEqual(['sentinel-cannot-reach']);
   expect(adviceOf(t, 'sentinel-cannot-reach')).toContain('sentinel announce-ip');
 });
 
 test('a sentinel that has just died, or was read from the file, is not said to be running', () => {
-  expect(rulesOf(counting(silent({ lastHelloMs: 2500, lastReplyMs: 3000 })))).toEqual(['stale-sentinels']);
+  expect(rulesOf(counting(silent({ msSinceLastHello: 2500, msSinceLastReply: 3000 })))).toEqual([
+    'stale-sentinels',
+  ]);
 });
 
 test('a silent sentinel does not exist only if no other machine can have it', () => {
@@ -114,7 +116,7 @@ test('a silent sentinel does not exist only if no other machine can have it', ()
 
 test('a replica that is connected to its master is running, although the sentinels do not reach it', () => {
   const replicas = [
-    { ip: '10.0.0.9', port: 6386, runId: '', flags: ['s_down', 'slave'], linkOk: false, offset: 0 },
+    { ip: '10.0.0.9', port: 6386, runId: '', flags: ['s_down', 'slave'], isMasterLinkUp: false, offset: 0 },
   ];
   const t = changed(found(watched()), {
     n0: answering(
@@ -136,7 +138,9 @@ test.each([
 ])(
   'a master that we cannot see is not called down, nor replaced, if its replica %s',
   (_, linkDownSeconds, rule) => {
-    const cutOff = answering(replicaWith(0, { masterHost: FAR, link: 'down', linkDownSeconds, offset: 100 }));
+    const cutOff = answering(
+      replicaWith(0, { masterHost: FAR, linkStatus: 'down', linkDownSeconds, offset: 100 }),
+    );
     const t = changed(found(replication()), { n0: outside(FAR), n1: cutOff, n2: cutOff });
     const findings = findingsOf(t);
     expect(findings[0]?.rule).toBe(rule);
@@ -166,7 +170,7 @@ test('a replica that tells a master on another machine a port that is not publis
 test('a cluster master that we cannot see is not replaced unasked', () => {
   const t = changed(listing({ ip: THIS_MACHINE, flags: ['master', 'fail'] }), { n0: outside(THIS_MACHINE) });
   const away = findingsOf(t).find(({ rule }) => rule === 'owner-away');
-  expect([away?.remedy.kind, away?.withheld?.kind]).toEqual(['advice', 'takeOver']);
+  expect([away?.remedy.kind, away?.repairOnRequest?.kind]).toEqual(['advice', 'takeOver']);
 });
 
 test.each([

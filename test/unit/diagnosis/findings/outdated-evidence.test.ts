@@ -18,7 +18,7 @@ function diagnosticsOf(
   onTestFinished(() => void vi.useRealTimers());
   const diagnostics = new Diagnostics({
     store: {
-      engine: { kind: 'ready' },
+      engineStatus: { kind: 'ready' },
       get: current,
       subscribe: () => () => {},
       get topologies() {
@@ -47,7 +47,7 @@ test('a command is not called unavailable on nodes that had not answered when th
   const answered = replication();
   let topology: TopologySnapshot = {
     ...answered,
-    nodes: answered.nodes.map((node) => ({ ...node, answer: SILENCE })),
+    nodes: answered.nodes.map((node) => ({ ...node, pollResult: SILENCE })),
   };
   const diagnostics = diagnosticsOf(() => topology);
   const notChecked = () => JSON.stringify(diagnostics.describeUnchecked(topology.id) ?? '');
@@ -68,7 +68,7 @@ test('the failover outlook blames no command while the evidence of the sentinels
   const delay = new Promise<void>((resolve) => {
     letSentinelsReply = resolve;
   });
-  const isSentinel = (id: string) => nodes.some((node) => node.id === id && node.intended === 'sentinel');
+  const isSentinel = (id: string) => nodes.some((node) => node.id === id && node.intendedRole === 'sentinel');
   const diagnostics = diagnosticsOf(
     () => topology,
     (id) => (isSentinel(id) ? delay.then(refuse) : refuse()),
@@ -91,7 +91,7 @@ test('the failover outlook names a silent sentinel, and blames no command when i
   const silent = answered.nodes.at(-1);
   let topology: TopologySnapshot = {
     ...answered,
-    nodes: answered.nodes.map((node) => (node === silent ? { ...node, answer: SILENCE } : node)),
+    nodes: answered.nodes.map((node) => (node === silent ? { ...node, pollResult: SILENCE } : node)),
   };
   const diagnostics = diagnosticsOf(() => topology);
 

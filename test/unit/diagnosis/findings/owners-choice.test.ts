@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { StartupChoices } from '../../../../src/core/model/observed/evidence/startup';
 import { isAboutDeliberateSetting, pickStartupChoices } from '../../../../src/core/model/rules/owners-choice';
 import { findingToRepair } from '../../../../src/core/model/rules/rule';
-import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/recheck';
 import { deliberateChoiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
@@ -20,11 +20,11 @@ import {
 const discovered = (t: TopologySnapshot): TopologySnapshot => ({ ...t, origin: 'discovered' });
 
 const started =
-  (startsWith: StartupChoices | undefined, answer?: NodeAnswer) =>
+  (startsWith: StartupChoices | undefined, answer?: PollResult) =>
   (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
-    answer: answer ?? node.answer,
-    evidence: evidence({ startsWith }),
+    pollResult: answer ?? node.pollResult,
+    evidence: evidence({ settingsAtStart: startsWith }),
   });
 
 const WRITABLE = replicaWith(0, { readOnly: false });
@@ -46,7 +46,7 @@ const impatient = changed(watched(), {
     evidence: {
       ...node.evidence,
       at: 1,
-      monitored: [{ name: 't', quorum: 2, downAfterMs: 300, failoverTimeoutMs: 3000 }],
+      monitoredMasters: [{ name: 't', quorum: 2, downAfterMs: 300, failoverTimeoutMs: 3000 }],
     },
   }),
 });
@@ -68,8 +68,8 @@ test.each<[string, string, TopologySnapshot]>([
   expect(choices.map((one) => one.rule)).toEqual([rule]);
   expect(findingsRepairedByDefault(findings)).toEqual([]);
   expect(findingToRepair(findings, choices[0]?.id ?? '')?.rule).toBe(rule);
-  expect(recheckAfterRepair(t, t, findings, []).resolved).toBe(true);
-  expect(recheckAfterRepair(t, t, findings, choices).resolved).toBe(false);
+  expect(recheckAfterRepair(t, t, findings, []).isResolved).toBe(true);
+  expect(recheckAfterRepair(t, t, findings, choices).isResolved).toBe(false);
   // No file of the user belongs to a topology that was created here.
   expect(findingsRepairedByDefault(findingsOf(ours)).map((one) => one.rule)).toEqual([rule]);
 });

@@ -120,7 +120,13 @@ describe('a recorded partition', () => {
       nodes: cut.nodes.map((node) => ({ ...node, evidence: { at: NOW } })),
     };
     const conditions = evaluateFailoverConditions(topology, []);
-    const status = { topology, name: 'sessions', health: topologyHealth(topology), findings: [], conditions };
+    const status = {
+      topology,
+      name: 'sessions',
+      health: topologyHealth(topology),
+      findings: [],
+      failoverConditions: conditions,
+    };
     expect(statusLines(status, true).slice(-3)).toEqual([
       'Would an automatic failover work? Unknown: the network is partitioned',
       '',

@@ -7,8 +7,8 @@ const together = found(replication());
 const followingFrom = (masterHost: string, link: 'up' | 'down') =>
   changed(together, {
     n0: outside(masterHost),
-    n1: answering(replicaWith(0, { masterHost, link })),
-    n2: answering(replicaWith(0, { masterHost, link })),
+    n1: answering(replicaWith(0, { masterHost, linkStatus: link })),
+    n2: answering(replicaWith(0, { masterHost, linkStatus: link })),
   });
 
 test.each([

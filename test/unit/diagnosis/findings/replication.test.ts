@@ -26,10 +26,10 @@ test('a healthy replication has no finding', () => {
 
 /** A server with users, where nobody comes in without a name. */
 const byName = {
-  access: { unnamed: 'closed', users: ['admin', 'replication'] },
+  authRules: { defaultUserAccess: 'closed', users: ['admin', 'replication'] },
   masterLogin: { user: 'replication' },
 } as const;
-const down = { link: 'down', linkDownSeconds: 9, lastIoSeconds: undefined } as const;
+const down = { linkStatus: 'down', linkDownSeconds: 9, lastIoSeconds: undefined } as const;
 const to = (masterHost: string, masterPort: number) => ({ ...down, masterHost, masterPort });
 type Change = (n: NodeSnapshot) => NodeSnapshot;
 const both =
@@ -38,20 +38,20 @@ const both =
     changes.reduce((at, change) => change(at), n);
 
 const MB = 1024 * 1024;
-const counters = { at: 60_000, fullSyncs: 2, offset: 100, replicationId: 'x', machineMemory: 1_000_000 };
+const counters = { at: 60_000, fullSyncs: 2, offset: 100, replicationId: 'x', systemMemoryBytes: 1_000_000 };
 const withServer =
   (change: Partial<ServerFacts>): Change =>
   (n) =>
-    n.answer.kind === 'data'
-      ? { ...n, answer: { ...n.answer, server: { ...n.answer.server, ...change } } }
+    n.pollResult.kind === 'data'
+      ? { ...n, pollResult: { ...n.pollResult, server: { ...n.pollResult.server, ...change } } }
       : n;
 const older = withServer({ version: '7.0.1' });
 const large = withServer({ usedMemory: 400_000 });
-const withoutAppendOnlyFile = withServer({ appendOnlyFile: false });
+const withoutAppendOnlyFile = withServer({ isAofEnabled: false });
 
 const silent =
   (reason: UnreachableReason): Change =>
-  (n) => ({ ...n, answer: { kind: 'unreachable', since: 0, reason, cause: 'no reply within 1000 ms' } });
+  (n) => ({ ...n, pollResult: { kind: 'unreachable', since: 0, reason, cause: 'no reply within 1000 ms' } });
 
 test.each<[string, Record<string, Change>, string[]]>([
   ['a replica of itself', { n1: answering(replicaWith(0, to('10.0.0.3', 6380))) }, ['link-to-itself']],
@@ -128,14 +128,19 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
   [
     'a backlog for a second',
-    { n0: withEvidence({ earlier: counters, counters: { ...counters, at: 120_000, offset: 100 + 60_000 } }) },
+    {
+      n0: withEvidence({
+        earlierCounters: counters,
+        counters: { ...counters, at: 120_000, offset: 100 + 60_000 },
+      }),
+    },
     ['small-backlog'],
   ],
   [
     'a burst of writes in the first seconds',
     {
       n0: withEvidence({
-        earlier: { ...counters, at: 118_000 },
+        earlierCounters: { ...counters, at: 118_000 },
         counters: { ...counters, at: 120_000, offset: 100 + 60_000 },
       }),
     },
@@ -143,12 +148,14 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
   [
     'full copies again and again',
-    { n0: withEvidence({ earlier: counters, counters: { ...counters, at: 120_000, fullSyncs: 14 } }) },
+    {
+      n0: withEvidence({ earlierCounters: counters, counters: { ...counters, at: 120_000, fullSyncs: 14 } }),
+    },
     ['sync-loop'],
   ],
   [
     'full copies of a start',
-    { n0: withEvidence({ earlier: counters, counters: { ...counters, at: 120_000, fullSyncs: 4 } }) },
+    { n0: withEvidence({ earlierCounters: counters, counters: { ...counters, at: 120_000, fullSyncs: 4 } }) },
     [],
   ],
   [
@@ -157,7 +164,7 @@ test.each<[string, Record<string, Change>, string[]]>([
       n0: (n) => ({
         ...n,
         evidence: evidence({
-          config: { ...config, persistent: false },
+          config: { ...config, hasPersistence: false },
           container: { ...container, restartPolicy: 'always' },
         }),
       }),
@@ -179,7 +186,7 @@ test.each<[string, Record<string, Change>, string[]]>([
     { n0: both(withoutAppendOnlyFile, withEvidence({ persistenceAtStart: 'rdb' })) },
     [],
   ],
-  ['a master that forgets and stays down', { n0: withConfig({ persistent: false }) }, []],
+  ['a master that forgets and stays down', { n0: withConfig({ hasPersistence: false }) }, []],
   ['too few replicas to write', { n0: withConfig({ minReplicasToWrite: 3 }) }, ['too-few-good-replicas']],
   ['as many as it wants', { n0: withConfig({ minReplicasToWrite: 2 }) }, []],
   ['different versions', { n1: older }, ['mixed-versions']],
@@ -191,9 +198,9 @@ test.each<[string, Record<string, Change>, string[]]>([
     ['restarting'],
   ],
   ['killed for memory', { n1: both(stopped, inContainer({ oomKilled: true })) }, ['out-of-memory']],
-  ['busy without end', { n1: both(silent('timeout'), withEvidence({ coreShare: 0.98 })) }, ['hanging']],
-  ['silent, but not busy', { n1: both(silent('timeout'), withEvidence({ coreShare: 0.02 })) }, []],
-  ['busy, but its port is closed', { n1: both(silent('refused'), withEvidence({ coreShare: 0.98 })) }, []],
+  ['busy without end', { n1: both(silent('timeout'), withEvidence({ cpuCoresUsed: 0.98 })) }, ['hanging']],
+  ['silent, but not busy', { n1: both(silent('timeout'), withEvidence({ cpuCoresUsed: 0.02 })) }, []],
+  ['busy, but its port is closed', { n1: both(silent('refused'), withEvidence({ cpuCoresUsed: 0.98 })) }, []],
   [
     'paused',
     { n1: both(stopped, (n) => ({ ...n, container: { ...requireContainer(n), state: 'paused' } })) },
@@ -201,7 +208,7 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
   [
     'a port taken',
-    { n1: both(stopped, inContainer({ portTaken: { port: 6380, by: 'x' } })) },
+    { n1: both(stopped, inContainer({ portConflict: { port: 6380, by: 'x' } })) },
     ['port-taken'],
   ],
   ['no volume', { n1: inContainer({ mounts: [] }) }, ['no-volume']],
@@ -218,7 +225,7 @@ test.each([
 ])('a backlog takes no more than a tenth of the memory: %s', (_, server, limits, megabytes) => {
   const written = { ...counters, at: 120_000, offset: 100 + 300 * MB };
   const busy = withEvidence({
-    earlier: counters,
+    earlierCounters: counters,
     counters: written,
     container: { ...container, ...limits },
   });
@@ -232,7 +239,9 @@ test.each([
 });
 
 test('a single diagnosis measures again before it takes the current rate for too much for the backlog', () => {
-  const busy = changed(replication(), { n0: withEvidence({ counters: { ...counters, currentRate: MB } }) });
+  const busy = changed(replication(), {
+    n0: withEvidence({ counters: { ...counters, currentBytesPerSecond: MB } }),
+  });
   expect(rulesOf(busy)).toEqual(['small-backlog']);
   expect(requiredSamplingDurationMs(busy, busy, findingsOf(busy))).toBeGreaterThan(2000);
 });

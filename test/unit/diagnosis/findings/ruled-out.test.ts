@@ -30,7 +30,7 @@ const ruledOut = (advice: string): string[] => /^Ruled out: (.*?)\./.exec(advice
 const logOf = (...messages: string[]) =>
   parseServerLog(messages.map((message) => `1:S 01 Jan 2026 10:00:00.000 * ${message}`).join('\n'));
 
-const unlinked = answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 }));
+const unlinked = answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: 9 }));
 
 /** n1 has no link to n0, and everything about both is known unless it is given otherwise. */
 const link = (from: Known, to: Known): TopologySnapshot =>
@@ -48,13 +48,17 @@ const ALL = [
 ];
 
 const sending = (fingerprint?: string): Known => ({
-  config: { ...config, masterLogin: { user: undefined, fingerprint } },
+  config: { ...config, masterLogin: { user: undefined, passwordFingerprint: fingerprint } },
 });
 
 const LOCKED: Known = {
   config: {
     ...config,
-    access: { unnamed: 'password', users: ['default'], passwords: [{ user: 'default', fingerprint: 'a' }] },
+    authRules: {
+      defaultUserAccess: 'password',
+      users: ['default'],
+      passwordFingerprints: [{ user: 'default', fingerprint: 'a' }],
+    },
   },
 };
 
@@ -64,7 +68,7 @@ test.each<[string, Known, Known, string[]]>([
   ['the passwords cannot be compared', sending(), LOCKED, ['the login']],
   [
     'the networks are unknown',
-    { container: { ...container, networks: [], networkOwner: 'c' } },
+    { container: { ...container, networks: [], networkContainerId: 'c' } },
     {},
     ['separate networks'],
   ],
@@ -131,7 +135,7 @@ test('what a sentinel that did not answer, or another one, might contradict is n
   const silent = answering({ kind: 'unreachable', since: 1, reason: 'timeout', cause: 'no reply' });
   const seeing = (n: number, ...flags: string[]) => {
     const replicas: SentinelView['replicas'] = [
-      { ip: '10.0.0.3', port: 6380, runId: 'r', flags, linkOk: false, offset: 1 },
+      { ip: '10.0.0.3', port: 6380, runId: 'r', flags, isMasterLinkUp: false, offset: 1 },
     ];
     return answering(sentinelSays(n, { flags: ['s_down', 'master'], replicas }));
   };
@@ -150,7 +154,11 @@ test('the output buffer is ruled out only by a log that covers a repeated synchr
   const earlier = evidence().counters ?? expect.unreachable();
   const looping = (log: NodeEvidence['log']): TopologySnapshot =>
     changed(replication(), {
-      n0: withEvidence({ earlier, counters: { ...earlier, at: 120_000, fullSyncs: 14 }, log }),
+      n0: withEvidence({
+        earlierCounters: earlier,
+        counters: { ...earlier, at: 120_000, fullSyncs: 14 },
+        log,
+      }),
     });
   const asks = 'Replica 10.0.0.3:6380 asks for synchronization';
   expect(ruledOut(adviceOf(looping(logOf(asks, asks, asks)), 'sync-loop'))).toEqual([

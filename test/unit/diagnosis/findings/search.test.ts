@@ -12,11 +12,11 @@ function findings(hostname: string | undefined, searchMisses: number[] | undefin
   const seen = view('a', { a: [[0, 16383]] });
   const cluster = seen && { ...seen, peers: seen.peers.map((peer) => ({ ...peer, hostname })) };
   const node = observed(0, master(1, [], cluster), {
-    evidence: { at: 1, searchVersion: 80_213, searchMisses },
+    evidence: { at: 1, searchVersion: 80_213, portsUnreachableBySearch: searchMisses },
   });
   return searchCannotReachMastersRule
     .find(topology('cluster', [node]))
-    .flatMap(({ evidence }) => evidence.map((e) => e.words));
+    .flatMap(({ evidence }) => evidence.map((e) => e.content));
 }
 
 test('search is reported only while a node announces 127.0.0.1 and misses another master there', () => {

@@ -26,7 +26,13 @@ type Change = (n: NodeSnapshot) => NodeSnapshot;
 const says = (change: Parameters<typeof sentinelSays>[1]) => (n: NodeSnapshot) =>
   answering(sentinelSays(n.index, change))(n);
 const all = (change: Change) => ({ n3: change, n4: change, n5: change });
-const ghost = { ip: '10.0.0.77', port: 26379, runId: 'gone', flags: ['sentinel', 's_down'], lastHelloMs: 0 };
+const ghost = {
+  ip: '10.0.0.77',
+  port: 26379,
+  runId: 'gone',
+  flags: ['sentinel', 's_down'],
+  msSinceLastHello: 0,
+};
 const file =
   (content: string, mounts = container.mounts): Change =>
   (n) => ({
@@ -34,7 +40,7 @@ const file =
     evidence: {
       ...n.evidence,
       at: 1,
-      file: parseSentinelFile('/etc/s.conf', content),
+      sentinelConfigFile: parseSentinelFile('/etc/s.conf', content),
       container: { ...container, mounts },
     },
   });
@@ -42,7 +48,11 @@ const times =
   (downAfterMs: number, failoverTimeoutMs: number): Change =>
   (n) => ({
     ...n,
-    evidence: { ...n.evidence, at: 1, monitored: [{ name: 't', quorum: 2, downAfterMs, failoverTimeoutMs }] },
+    evidence: {
+      ...n.evidence,
+      at: 1,
+      monitoredMasters: [{ name: 't', quorum: 2, downAfterMs, failoverTimeoutMs }],
+    },
   });
 const named =
   (name: string): Change =>
@@ -51,26 +61,29 @@ const named =
     evidence: {
       ...n.evidence,
       at: 1,
-      monitored: [{ name, quorum: 2, downAfterMs: 5000, failoverTimeoutMs: 60_000 }],
+      monitoredMasters: [{ name, quorum: 2, downAfterMs: 5000, failoverTimeoutMs: 60_000 }],
     },
   });
 const alsoFor =
   (name: string): Change =>
   (n) => {
     const other = { name, quorum: 2, downAfterMs: 100, failoverTimeoutMs: 60_000 };
-    return { ...n, evidence: { ...n.evidence, at: 1, monitored: [...(n.evidence?.monitored ?? []), other] } };
+    return {
+      ...n,
+      evidence: { ...n.evidence, at: 1, monitoredMasters: [...(n.evidence?.monitoredMasters ?? []), other] },
+    };
   };
 /** All data nodes let in the same users, and can log in to each other. */
 function letIn(access: ServerAuthRules): Record<string, Change> {
-  const change = withConfig({ access, masterLogin: { user: access.users?.[0] } });
+  const change = withConfig({ authRules: access, masterLogin: { user: access.users?.[0] } });
   return { n0: change, n1: change, n2: change };
 }
-const BY_NAME: ServerAuthRules = { unnamed: 'closed', users: ['admin', 'sentinel'] };
+const BY_NAME: ServerAuthRules = { defaultUserAccess: 'closed', users: ['admin', 'sentinel'] };
 const bindFile = [{ type: 'bind', destination: '/etc/s.conf', source: '/home/me/s.conf', writable: true }];
 
 test.each<[string, Record<string, Change>, string[]]>([
-  ['a quorum of 5', all(says({ quorum: 5, quorumVerdict: 'NOQUORUM' })), ['quorum-too-large']],
-  ['no quorum', all(says({ quorumVerdict: 'NOQUORUM 1 usable Sentinels' })), ['no-quorum']],
+  ['a quorum of 5', all(says({ quorum: 5, ckquorumReply: 'NOQUORUM' })), ['quorum-too-large']],
+  ['no quorum', all(says({ ckquorumReply: 'NOQUORUM 1 usable Sentinels' })), ['no-quorum']],
   ['one names another master', { n5: says({ masterIp: '10.0.0.3', masterPort: 6380 }) }, ['masters-differ']],
   ['one monitors under another name', { n5: named('mymaster') }, ['names-differ']],
   [
@@ -86,14 +99,16 @@ test.each<[string, Record<string, Change>, string[]]>([
   ['a sentinel that is gone', { n4: says({ otherSentinels: [...peersOf(4), ghost] }) }, ['stale-sentinels']],
   [
     'a replica that is gone',
-    { n4: says({ replicas: [{ ...ghost, flags: ['slave', 's_down'], linkOk: false, offset: 0 }] }) },
+    { n4: says({ replicas: [{ ...ghost, flags: ['slave', 's_down'], isMasterLinkUp: false, offset: 0 }] }) },
     ['stale-replicas'],
   ],
   [
     'a stopped replica that announces a name',
     {
-      n1: (n) => ({ ...stopped(n), addresses: ['replica-1:6379'] }),
-      ...all(says({ replicas: [{ ...ghost, ip: 'replica-1', port: 6379, linkOk: false, offset: 0 }] })),
+      n1: (n) => ({ ...stopped(n), otherAddresses: ['replica-1:6379'] }),
+      ...all(
+        says({ replicas: [{ ...ghost, ip: 'replica-1', port: 6379, isMasterLinkUp: false, offset: 0 }] }),
+      ),
     },
     [],
   ],
@@ -104,7 +119,10 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
   [
     'tilt',
-    { n4: (n) => (n.answer.kind === 'sentinel' ? { ...n, answer: { ...n.answer, tilt: true } } : n) },
+    {
+      n4: (n) =>
+        n.pollResult.kind === 'sentinel' ? { ...n, pollResult: { ...n.pollResult, isInTilt: true } } : n,
+    },
     ['tilt'],
   ],
   [
@@ -112,7 +130,11 @@ test.each<[string, Record<string, Change>, string[]]>([
     { n1: answering(replicaWith(0, { priority: 0 })), n2: answering(replicaWith(0, { priority: 0 })) },
     ['no-candidate'],
   ],
-  ['no password for the master', { ...letIn({ unnamed: 'password', users: undefined }) }, ['no-auth-pass']],
+  [
+    'no password for the master',
+    { ...letIn({ defaultUserAccess: 'password', users: undefined }) },
+    ['no-auth-pass'],
+  ],
   ['no login for a master with users', { ...letIn(BY_NAME) }, ['no-auth-pass']],
   [
     'a password, but no user’s name',
@@ -142,7 +164,7 @@ test.each<[string, Record<string, Change>, string[]]>([
   ['too impatient', { n3: times(100, 60_000) }, ['sentinel-timeouts']],
   [
     'too impatient, and under another name, for the master of another topology',
-    { n3: (n) => ({ ...alsoFor('other')(n), monitors: ['t'] }) },
+    { n3: (n) => ({ ...alsoFor('other')(n), monitoredMasterNames: ['t'] }) },
     [],
   ],
   ['too patient', all(times(600_000, 900_000)), ['sentinel-timeouts']],
@@ -152,7 +174,7 @@ test.each<[string, Record<string, Change>, string[]]>([
 });
 
 test('a quorum above the number of sentinels keeps its repair while one of them cannot reach another', () => {
-  const tooLarge = { quorum: 5, quorumVerdict: 'NOQUORUM' } as const;
+  const tooLarge = { quorum: 5, ckquorumReply: 'NOQUORUM' } as const;
   const otherSentinels = peersOf(3).map((peer) =>
     peer.runId === 's4' ? { ...peer, flags: ['s_down', 'disconnected'] } : peer,
   );
@@ -164,7 +186,7 @@ test('a quorum above the number of sentinels keeps its repair while one of them 
 
 test('that sentinels cannot log in comes before the failovers that they try because of it', () => {
   const t = changed(watched(), {
-    ...letIn({ unnamed: 'password', users: undefined }),
+    ...letIn({ defaultUserAccess: 'password', users: undefined }),
     ...all(says({ flags: ['master', 's_down', 'o_down'] })),
   });
   expect(evaluateRulesWithoutDelay(t, 1000).map(({ rule, remedy }) => [rule, remedy.kind])).toEqual([
@@ -178,14 +200,14 @@ test.each([
   ['wait_start', /send it “SENTINEL RESET t”/],
   ['wait_promotion', /when TILT mode ends.*keep your programs from writing/],
 ])('a failover that TILT mode has suspended in %s is not blamed on the network', (failoverState, advice) => {
-  const master = watched().nodes[0]?.answer;
+  const master = watched().nodes[0]?.pollResult;
   const answer = sentinelSays(4, {
     flags: ['master', 'failover_in_progress'],
     failoverState,
     masterRunId: master?.kind === 'data' ? master.server.runId : '',
   });
   const t = changed(watched(), {
-    n4: answering(answer.kind === 'sentinel' ? { ...answer, tilt: true } : answer),
+    n4: answering(answer.kind === 'sentinel' ? { ...answer, isInTilt: true } : answer),
   });
   const { remedy } = evaluateRulesWithoutDelay(t, 1000).find(({ rule }) => rule === 'ghost-failover') ?? {};
   expect(remedy?.kind === 'advice' && render(remedy.text)).toMatch(advice);
@@ -194,7 +216,10 @@ test.each([
 test('a file that a sentinel cannot save does not show the password that it was given later', () => {
   const mounted: Change = (n) =>
     file('sentinel monitor t 10.0.0.2 6379 2', bindFile)(says({ masterRunId: 'r0' })(n));
-  const t = changed(watched(), { ...letIn({ unnamed: 'password', users: undefined }), ...all(mounted) });
+  const t = changed(watched(), {
+    ...letIn({ defaultUserAccess: 'password', users: undefined }),
+    ...all(mounted),
+  });
   expect(rulesOf(t)).toEqual(['unwritable-file']);
   expect(rulesOf(changed(t, all(says({ flags: ['master', 's_down'] }))))).toContain('no-auth-pass');
 });
@@ -217,7 +242,7 @@ test('a setting under a wrong master name is reported with the name that is moni
   });
   const [found] = evaluateRulesWithoutDelay(t, 1000);
   expect(saidOf(t)).toEqual(['n3 has a setting for the master name “master”, but monitors mymaster']);
-  expect(found?.evidence).toEqual([{ node: 'n3', words: 'sentinel down-after-milliseconds master …' }]);
+  expect(found?.evidence).toEqual([{ node: 'n3', content: 'sentinel down-after-milliseconds master …' }]);
 });
 
 test('the finding names the refused user and the server that refuses it, without the password', () => {
@@ -227,9 +252,9 @@ test('the finding names the refused user and the server that refuses it, without
   expect(lacking?.nodes).toEqual(['t/n5']);
   expect(refused?.nodes).toEqual(['t/n3', 't/n4']);
   expect(refused?.evidence).toEqual([
-    { node: 'n3', words: '(auth-user is old)' },
-    { node: 'n0', words: '(user default is off; may log in: admin, sentinel)' },
-    { node: 'n4', words: '(auth-user is old)' },
+    { node: 'n3', content: '(auth-user is old)' },
+    { node: 'n0', content: '(user default is off; may log in: admin, sentinel)' },
+    { node: 'n4', content: '(auth-user is old)' },
   ]);
   expect(JSON.stringify(t)).not.toContain('s3cret');
 });
@@ -242,19 +267,19 @@ test('a configuration file is read without its passwords', () => {
   );
   expect(read).toEqual({
     path: '/s.conf',
-    monitors: ['t'],
+    masterNames: ['t'],
     settings: [
       { setting: 'auth-pass', name: 't' },
       { setting: 'auth-user', name: 't' },
     ],
     logins: [{ name: 't', user: 'watcher' }],
-    renamed: [],
+    renamedCommands: [],
     wasSaved: false,
   });
 });
 
 test('the time since the master went down does not count against its replicas', () => {
-  const unlinked = answering(replicaWith(0, { link: 'down', linkDownSeconds: 100 }));
+  const unlinked = answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: 100 }));
   const rulesAfter = (downForMs: number) =>
     rulesOf(
       changed(watched(), {

@@ -31,7 +31,7 @@ test('slot claims computed by ranges match those computed slot by slot', async (
       expect(claims.at(-1)?.last).toBe(LAST);
       for (const slot of [0, LAST, ...asked]) {
         const claimed = claimOfSlot(claims, slot);
-        const own = members.filter((m) => m.self.flags.includes('master') && has(m.self.slots, slot));
+        const own = members.filter((m) => m.ownEntry.flags.includes('master') && has(m.ownEntry.slots, slot));
         const listed = members.flatMap((m) =>
           m.view.peers.filter((p) => has(p.slots, slot)).map((p) => p.id),
         );

@@ -32,12 +32,12 @@ test('every rule has a unique id', () => {
 test('a problem that may be transient is reported only once it has lasted, and its timer resets when it ends', () => {
   const first = evaluateRules(twoMasters(), new Map(), 1000);
   expect(first.findings).toEqual([]);
-  const soon = evaluateRules(twoMasters(), first.since, 20_999);
+  const soon = evaluateRules(twoMasters(), first.firstSeenByFindingId, 20_999);
   expect(soon.findings).toEqual([]);
-  const late = evaluateRules(twoMasters(), soon.since, 21_000);
+  const late = evaluateRules(twoMasters(), soon.firstSeenByFindingId, 21_000);
   expect(late.findings.map((f) => [f.rule, f.since])).toEqual([['two-masters', 1000]]);
-  const well = evaluateRules(replication(), late.since, 22_000);
-  expect([well.findings, well.since.size]).toEqual([[], 0]);
+  const well = evaluateRules(replication(), late.firstSeenByFindingId, 22_000);
+  expect([well.findings, well.firstSeenByFindingId.size]).toEqual([[], 0]);
 });
 
 test('an unfinished topology has only that finding, and a fully stopped one has none', () => {
@@ -80,7 +80,7 @@ test('a node’s problem that no finding covers is added to the health, and a co
     'n1 is a replica but accepts writes; n2: stopped',
   );
   const down = changed(replication(), {
-    n1: answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 })),
+    n1: answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: 9 })),
   });
   expect(render(topologyHealthWithFindings(down, evaluateRulesWithoutDelay(down, 1)).sentence)).toBe(
     'n1 is not connected to its master 10.0.0.2:6379, although the master responds',
@@ -91,7 +91,7 @@ test('only findings count as other problems; what only the nodes show is named',
   const found = evaluateRulesWithoutDelay(changed(replication(), writable), 1);
   const unlinked = changed(replication(), {
     ...writable,
-    n2: answering(replicaWith(0, { link: 'down', linkDownSeconds: 1 })),
+    n2: answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: 1 })),
   });
   expect(render(topologyHealthWithFindings(unlinked, found).sentence)).toBe(
     'n1 is a replica but accepts writes; n2: disconnected from its master',
@@ -106,17 +106,22 @@ test('a diagnostics report has versions, nodes, findings and views, and no secre
   const t = changed(cluster(), {
     n1: (n) => ({
       ...withEvidence({})(n),
-      answer: replicaWith(0, { link: 'down', linkDownSeconds: 3 }),
+      pollResult: replicaWith(0, { linkStatus: 'down', linkDownSeconds: 3 }),
       evidence: { at: 1, linkError: 'requirepass s3cret redis://me:s3cret@h' },
     }),
   });
-  const yes = { answer: 'yes', isTried: true } as const;
-  const access = { machine: 'vm', host: yes, container: { ...yes, isTried: false }, remote: yes };
+  const yes = { canConnect: 'yes', wasConnectionTried: true } as const;
+  const access = {
+    localHostName: 'vm',
+    host: yes,
+    container: { ...yes, wasConnectionTried: false },
+    remote: yes,
+  };
   const told = renderDiagnosisMarkdown(t, evaluateRulesWithoutDelay(t, 1), {
     now: 0,
     engine: 'Docker 27',
     extensionVersion: '0.1.0',
-    access,
+    clientAccess: access,
   });
   expect(told).toContain('A client on this machine: can connect (tried from the computer “vm”)');
   expect(told).toContain('# t\n');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { StrandedKeys } from '../../../../src/core/model/observed/evidence/cluster';
+import type { KeysOutsideOwnSlots } from '../../../../src/core/model/observed/evidence/cluster';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
@@ -13,7 +13,7 @@ import {
   withEvidence,
 } from '../../../fixtures/offline/broken';
 
-const SEEN: StrandedKeys = {
+const SEEN: KeysOutsideOwnSlots = {
   kind: 'found',
   keys: 5,
   slots: [
@@ -22,10 +22,10 @@ const SEEN: StrandedKeys = {
   ],
 };
 
-const HIDDEN: StrandedKeys = { kind: 'found', keys: 5, slots: undefined };
+const HIDDEN: KeysOutsideOwnSlots = { kind: 'found', keys: 5, slots: undefined };
 
-const holding = (strandedKeys: StrandedKeys, change?: ClusterChange): TopologySnapshot =>
-  changed(cluster(change), { n2: withEvidence({ strandedKeys }) });
+const holding = (strandedKeys: KeysOutsideOwnSlots, change?: ClusterChange): TopologySnapshot =>
+  changed(cluster(change), { n2: withEvidence({ keysOutsideOwnSlots: strandedKeys }) });
 
 function planned(t: TopologySnapshot): string[] {
   const plan = planRepair({ kind: 'returnKeys', node: t.nodes[2]?.id ?? '' }, t, new Map());

@@ -16,7 +16,7 @@ test.each([
   const exited = withEvidence({
     container: { ...container, exitCode: 1 },
     fatalLine,
-    unreadConfig: { path: '/etc/s.conf', source: '/srv/s.conf', isFolder: true },
+    unreadConfig: { path: '/etc/s.conf', hostPath: '/srv/s.conf', isFolder: true },
   });
   const [first] = rootCausesIn(findingsOf(changed(watched(), { n3: (n) => exited(stopped(n)) })));
   expect(first).toMatchObject({ rule, severity: 'error' });

@@ -28,7 +28,7 @@ function adviceOf(t: TopologySnapshot): string {
   return remedy?.kind === 'advice' ? render(remedy.text) : '';
 }
 
-const unlinked = answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 }));
+const unlinked = answering(replicaWith(0, { linkStatus: 'down', linkDownSeconds: 9 }));
 
 test('no text hands the question back to the user', () => {
   const retired: string[] = JSON.parse(readText('test/unit/core/stored/retired-texts.json'));
@@ -55,7 +55,7 @@ test('if sentinels do not fail over, the advice says how far they got, what is r
 
 test('for a link without a known cause, only what could be read is ruled out, and new errors are quoted', () => {
   const t = changed(replication(), {
-    n0: withEvidence({ newErrors: { rejected_connections: 4 } }),
+    n0: withEvidence({ newErrorCounts: { rejected_connections: 4 } }),
     n1: unlinked,
   });
   expect(adviceOf(t)).toBe(
@@ -63,7 +63,7 @@ test('for a link without a known cause, only what could be read is ruled out, an
   );
   expect(findingsOf(t)[0]?.evidence).toContainEqual({
     node: 'n0',
-    words: '(rejected_connections has just risen by 4)',
+    content: '(rejected_connections has just risen by 4)',
   });
 });
 
@@ -78,7 +78,7 @@ test('a long cause is said once, and does not widen the table', () => {
   const cause = `no reply ${'x'.repeat(120)}`;
   const silent = (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
-    answer: { kind: 'unreachable', since: 1, reason: 'timeout', cause },
+    pollResult: { kind: 'unreachable', since: 1, reason: 'timeout', cause },
   });
   const t = changed(watched(), { n3: silent, n4: silent, n5: silent });
   const lines = nodeTableLines(t);
@@ -89,8 +89,15 @@ test('a long cause is said once, and does not widen the table', () => {
 
 test('the next command names the engine and the login with which we reach the node', () => {
   const docker = ['docker', '-H', 'unix:///run/other.sock'];
-  const client = { docker, options: ['-p', '6379', '--user', 'ops'], user: 'ops', needsPassword: true };
-  const [node = expect.unreachable()] = changed(replication(), { n0: withEvidence({ client }) }).nodes;
+  const client = {
+    docker,
+    redisCliOptions: ['-p', '6379', '--user', 'ops'],
+    user: 'ops',
+    needsPassword: true,
+  };
+  const [node = expect.unreachable()] = changed(replication(), {
+    n0: withEvidence({ cliAccess: client }),
+  }).nodes;
   expect(redisCliLineFor(node, 'SLOWLOG', 'GET')).toBe(
     'docker -H unix:///run/other.sock exec -it n0 redis-cli -p 6379 --user ops --askpass SLOWLOG GET',
   );
@@ -117,7 +124,7 @@ test.each<[string, string, Partial<NodeEvidence>, boolean]>([
   [
     'needs a password',
     '0.0.0.0',
-    { config: { ...config, access: { unnamed: 'password', users: [] } } },
+    { config: { ...config, authRules: { defaultUserAccess: 'password', users: [] } } },
     false,
   ],
   ['is in protected mode', '0.0.0.0', { settings: { 'protected-mode': 'yes' } }, false],
@@ -125,9 +132,9 @@ test.each<[string, string, Partial<NodeEvidence>, boolean]>([
 ])(
   'the port of a demoted master that %s is blamed only if anyone can connect to it',
   (_, publishedOn, more, isBlamed) => {
-    const stray = replicaWith(9, { link: 'down', linkDownSeconds: -1 });
+    const stray = replicaWith(9, { linkStatus: 'down', linkDownSeconds: -1 });
     const node = withEvidence({ startsAsMaster: true, ...more })(
-      observed(0, stray, { container: { publishedOn } }),
+      observed(0, stray, { container: { publishedHostIp: publishedOn } }),
     );
     const found =
       findingsOf(topology('replication', [node])).find(({ rule }) => rule === 'demoted-master') ??

@@ -7,7 +7,7 @@ import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import { render } from '../../../../src/core/model/text';
 import { toAddressTopology } from '../../../../src/diagnosis/discovery/grouping/addressed-topology';
 import { ALL_RULES, evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { findCheckGaps } from '../../../../src/diagnosis/findings/inputs';
+import { findUncheckedInputs } from '../../../../src/diagnosis/findings/inputs';
 import { evaluateFailoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
 import { withRepairAsCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
 import type { NamespaceListing } from '../../../../src/diagnosis/kubernetes/api-types';
@@ -22,7 +22,7 @@ export function diagnose(from: string | object, change = (listing: NamespaceList
   const listing = change(recorded.listing);
   const asked = serverCandidatesIn(listing).map((candidate) => {
     const answer = answers[candidate.name];
-    return { candidate, answer, lastAnswer: answer.server && answer, usesTls: false };
+    return { candidate, pollResult: answer, lastReply: answer.server && answer, usesTls: false };
   });
   return groupPodServers(asked, listing).map((group) => {
     const found = toAddressTopology(group, { id: 't', name: 't', origin: 'kubernetes', tls: undefined });
@@ -48,8 +48,8 @@ export function diagnose(from: string | object, change = (listing: NamespaceList
       advice: problems
         .map(({ remedy }) => (remedy.kind === 'advice' ? render(remedy.text) : 'a repair'))
         .join('\n'),
-      commands: problems.flatMap(({ commands = [] }) => commands).join('\n'),
-      notChecked: findCheckGaps(topology, ALL_RULES)
+      commands: problems.flatMap(({ shellCommands: commands = [] }) => commands).join('\n'),
+      notChecked: findUncheckedInputs(topology, ALL_RULES)
         .map(({ reason }) => render(reason))
         .join('\n'),
       ipOf: (pod: string) => topology.nodes.find((node) => node.name === pod)?.host,

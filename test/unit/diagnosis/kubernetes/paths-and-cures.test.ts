@@ -54,7 +54,11 @@ test('a Service for writes must lead to the port of the server', () => {
 /** cache-1 has no link, and its log ends with this line. */
 function unlinked(masterHost: string, linkError: string) {
   const changed = recording('sidecars');
-  Object.assign(changed.answers['cache-1'].replication, { masterHost, link: 'down', linkDownSeconds: -1 });
+  Object.assign(changed.answers['cache-1'].replication, {
+    masterHost,
+    linkStatus: 'down',
+    linkDownSeconds: -1,
+  });
   changed.answers['cache-0'].replication.replicas.shift();
   const log = [`Connecting to MASTER ${masterHost}:6379`, linkError].map((message) => ({
     level: 'warning',
@@ -135,13 +139,13 @@ test('a second master is shown with its number of keys', () => {
   const changed = recording('sidecars');
   const { replication, server } = changed.answers['cache-2'];
   Object.assign(replication, { role: 'master', replicas: [], replicationId: 'f'.repeat(40) });
-  Object.assign(server, { keys: 42, uptimeSeconds: 100 });
+  Object.assign(server, { keyCount: 42, uptimeSeconds: 100 });
   expect(diagnose(changed)[0]?.said).toContain('cache-2 42');
 });
 
 test('several sentinels that are gone are one finding, with one reset of each sentinel', () => {
   const changed = recording('sidecars');
-  const [view] = changed.answers['cache-0:26379'].views;
+  const [view] = changed.answers['cache-0:26379'].masterViews;
   for (const last of [1, 2, 3])
     view.otherSentinels.push({
       ...view.otherSentinels[0],
@@ -149,7 +153,7 @@ test('several sentinels that are gone are one finding, with one reset of each se
       runId: `${last}`,
       flags: ['s_down', 'sentinel'],
     });
-  view.quorumVerdict = 'NOQUORUM 3 usable Sentinels.';
+  view.ckquorumReply = 'NOQUORUM 3 usable Sentinels.';
   expect(diagnose(changed)[0]?.commands.match(/SENTINEL RESET/g)).toHaveLength(1);
 });
 
@@ -160,13 +164,13 @@ test('nodes in a loop get one set of commands, which promotes the node with the 
     const replication = {
       ...changed.answers['cache-2'].replication,
       masterHost,
-      link: 'down',
+      linkStatus: 'down',
       replicationId: pod,
     };
     changed.answers[pod] = {
       ...changed.answers[pod],
       replication,
-      server: { ...changed.answers[pod].server, keys },
+      server: { ...changed.answers[pod].server, keyCount: keys },
     };
   };
   follow('cache-0', 'cache-1', 3);
@@ -181,13 +185,13 @@ test('nodes in a loop get one set of commands, which promotes the node with the 
 
 test('a topology that is unwell for no known reason still has a finding', () => {
   const changed = recording('sidecars');
-  Object.assign(changed.answers['cache-1'].replication, { link: 'down', syncInProgress: true });
+  Object.assign(changed.answers['cache-1'].replication, { linkStatus: 'down', syncInProgress: true });
   expect(diagnose(changed)[0]).toMatchObject({ level: 'warning', rules: ['pods-unwell'] });
 });
 
 test('a replica that dials in vain after its master was replaced is told of the old address', () => {
   const changed = recording('sidecars');
-  Object.assign(changed.answers['cache-1'].replication, { link: 'down', linkDownSeconds: 33 });
+  Object.assign(changed.answers['cache-1'].replication, { linkStatus: 'down', linkDownSeconds: 33 });
   changed.answers['cache-0'].server.uptimeSeconds = 19;
   changed.evidence['cache-1'].log = [{ level: 'notice', at: 0, message: 'MASTER <-> REPLICA sync started' }];
   expect(diagnose(changed)[0]?.said).toContain('the address of its old pod');
@@ -198,7 +202,7 @@ test.each([
   [600, true],
 ])('a sentinel that cannot look up a pod which is %d s old has a finding: %s', (uptimeSeconds, isFound) => {
   const changed = recording('sidecars');
-  const [replica] = changed.answers['cache-0:26379'].views[0].replicas;
+  const [replica] = changed.answers['cache-0:26379'].masterViews[0].replicas;
   replica.flags.push('s_down');
   for (const name of Object.keys(changed.answers)) changed.answers[name].server.uptimeSeconds = uptimeSeconds;
   const message = `Failed to resolve hostname '${replica.ip}'`;
@@ -213,7 +217,7 @@ test('the name of a pod that was scaled away is no misspelling', () => {
   } = changed.answers['cache-0:26379'];
   const ip = 'cache-5.cache.shop.svc';
   view.otherSentinels.push({ ...view.otherSentinels[0], ip, runId: '5', flags: ['s_down', 'sentinel'] });
-  changed.answers['cache-0:26379'].tilt = true;
+  changed.answers['cache-0:26379'].isInTilt = true;
   changed.evidence['cache-0:26379'].log = [
     { level: 'warning', at: 0, message: `Failed to resolve hostname '${ip}'` },
   ];
@@ -232,9 +236,9 @@ test('a sentinel that restarted with a changed Secret does not speak for the pod
   const changed = recording('sidecars');
   for (const name of ['cache-0', 'cache-0:26379', 'cache-1', 'cache-1:26379'])
     changed.answers[name] = { kind: 'notAsked', reason: 'noLogin', changedSecret: 'cache' };
-  const [view] = changed.answers['cache-2:26379'].views;
+  const [view] = changed.answers['cache-2:26379'].masterViews;
   for (const seen of [view, ...view.otherSentinels, ...view.replicas]) seen.flags.push('s_down');
-  view.quorumVerdict = 'NOQUORUM 1 usable Sentinels.';
+  view.ckquorumReply = 'NOQUORUM 1 usable Sentinels.';
   const [found] = diagnose(changed);
   expect(found).toMatchObject({ rules: ['pod-not-checked'], violated: [] });
   expect(found?.states['cache-0']).toBe('needs another login');
@@ -245,7 +249,7 @@ test('a pod that is being deleted is called so', () => {
   changed.answers['cache-2'] = { kind: 'unreachable', reason: 'refused', cause: 'connection refused' };
   changed.answers['cache-0'].replication.replicas = [];
   for (const pod of ['cache-0', 'cache-1', 'cache-2'])
-    for (const { ip, flags } of changed.answers[`${pod}:26379`].views[0].replicas)
+    for (const { ip, flags } of changed.answers[`${pod}:26379`].masterViews[0].replicas)
       if (ip.startsWith('cache-2')) flags.push('s_down');
   changed.listing.pods.find(
     ({ metadata }: KubernetesPod) => metadata.name === 'cache-2',

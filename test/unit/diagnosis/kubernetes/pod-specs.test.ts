@@ -30,7 +30,7 @@ test.each([
 ])('the servers in %j are %j', (containers, wanted) => {
   const found = serverCandidatesIn({
     namespace: 'n',
-    kubectl: [],
+    kubectlCommand: [],
     services: [],
     pods: [pod({ containers })],
   });
@@ -43,7 +43,7 @@ test('a server may be a native sidecar, but no other init container', () => {
     { ...container('cache', 'redis:8', 6379), restartPolicy: 'Always' },
   ];
   const pods = [pod({ containers: [container('app', 'shop', 8080)], initContainers })];
-  const found = serverCandidatesIn({ namespace: 'n', kubectl: [], services: [], pods });
+  const found = serverCandidatesIn({ namespace: 'n', kubectlCommand: [], services: [], pods });
   expect(found.map((one) => one.container.name)).toEqual(['cache']);
 });
 
@@ -68,7 +68,7 @@ test('a password comes from what the pod refers to, and not from the logins for 
     ['users', { default: 'second\n' }],
   ]);
   expect(findPodPasswords(spec, own, secrets)).toEqual([
-    { password: 'first', inPod: '"$AUTH"' },
+    { password: 'first', shellWordInPod: '"$AUTH"' },
     { password: 'second' },
   ]);
 });

@@ -93,14 +93,18 @@ test('a label that belongs to a workload is not moved, which would orphan the po
 function masterFollows(pod: string, link: string) {
   const changed = recording('sidecars');
   const masterHost = `${pod}.cache.shop.svc.cluster.local`;
-  changed.answers['cache-0'].replication = { ...changed.answers['cache-1'].replication, masterHost, link };
+  changed.answers['cache-0'].replication = {
+    ...changed.answers['cache-1'].replication,
+    masterHost,
+    linkStatus: link,
+  };
   return changed;
 }
 
 test('a node that all follow, itself too, is made the master unless that would delete keys', () => {
   const changed = masterFollows('cache-0', 'down');
   expect(diagnose(changed)[0]?.commands).toMatch(/^kubectl exec cache-0 .* REPLICAOF NO ONE$/m);
-  changed.answers['cache-1'].server.keys = 5;
+  changed.answers['cache-1'].server.keyCount = 5;
   expect(diagnose(changed)[0]?.commands).not.toContain('REPLICAOF');
 });
 
@@ -112,7 +116,7 @@ test('replicas that follow each other over working links are a loop, and cannot 
 
 test('a failover that has promoted its replica is not one that cannot succeed', () => {
   const changed = recording('sidecars');
-  const [view] = changed.answers['cache-2:26379'].views;
+  const [view] = changed.answers['cache-2:26379'].masterViews;
   Object.assign(view, { flags: ['master', 'failover_in_progress'], failoverState: 'reconf_slaves' });
   expect(diagnose(changed)[0]?.rules).not.toContain('ghost-failover');
 });
@@ -121,6 +125,6 @@ test('a failed lookup in the log is over once the pod of that name answers', () 
   const changed = recording('sidecars');
   const message = "Failed to resolve hostname 'cache-0.cache.shop.svc'";
   changed.evidence['cache-2:26379'].log = [{ level: 'warning', at: 0, message }];
-  changed.answers['cache-2:26379'].views[0].otherSentinels[0].flags.push('s_down');
+  changed.answers['cache-2:26379'].masterViews[0].otherSentinels[0].flags.push('s_down');
   expect(diagnose(changed)[0]?.rules).not.toContain('unresolved-name');
 });

@@ -20,18 +20,18 @@ async function remainingAfter(...looks: [seconds: number, TopologySnapshot, ...r
   const monitor = {
     now: () => now,
     queryNodes: async () => before,
-    relist: async () => {},
+    relistTopologies: async () => {},
     store: { topologies: [] },
   };
   const context = { monitor, diagnostics: { diagnose } };
-  const { remaining } = await waitForRepairResult(
+  const { remainingProblems: remaining } = await waitForRepairResult(
     context,
     before,
     [finding('unresolved-name')],
     {},
     {
       signal: NEVER_ABORTED,
-      step() {},
+      reportStep() {},
     },
   );
   return remaining.map(({ rule }) => rule);
@@ -52,7 +52,7 @@ test('further failovers do not prolong the check', async () => {
 const watchedBy = (view: Partial<SentinelView>): TopologySnapshot =>
   topology('sentinel', [
     ...before.nodes,
-    observed(2, sentinel({ masterRunId: 'r', ...view }), { intended: 'sentinel' }),
+    observed(2, sentinel({ masterRunId: 'r', ...view }), { intendedRole: 'sentinel' }),
   ]);
 
 test('TILT mode is reported instead of awaited if slow lookups remain anyway', async () => {
@@ -90,13 +90,13 @@ test('a node that was grouped elsewhere in the middle of a repair is asked again
     now += 600_000;
     return { topology: store.topologies[0] ?? whole, findings: [], uncheckedInputs: [] };
   };
-  const monitor = { now: () => now, queryNodes: askAll, relist: async () => {}, store };
-  const { unchecked } = await waitForRepairResult(
+  const monitor = { now: () => now, queryNodes: askAll, relistTopologies: async () => {}, store };
+  const { problemsWithoutFinding: unchecked } = await waitForRepairResult(
     { monitor, diagnostics: { diagnose } },
     whole,
     [],
     {},
-    { signal: NEVER_ABORTED, step() {} },
+    { signal: NEVER_ABORTED, reportStep() {} },
   );
   expect(unchecked).toEqual([]);
 });

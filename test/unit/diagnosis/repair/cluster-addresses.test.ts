@@ -49,7 +49,7 @@ test('a node that has dropped the address of a peer meets it again', () => {
 
 test('a node in a container of its own stops announcing 127.0.0.1', () => {
   const snapshot = changed(cluster({ peer: (p) => (p.id === 'c' ? { ...p, ip: '127.0.0.1' } : p) }), {
-    n2: withConfig({ announceIp: '127.0.0.1', announced: { 'cluster-announce-ip': '127.0.0.1' } }),
+    n2: withConfig({ announceIp: '127.0.0.1', announceSettings: { 'cluster-announce-ip': '127.0.0.1' } }),
   });
   expect(commandsFor(snapshot)).toContain('n2: CONFIG SET cluster-announce-ip ""');
 });
@@ -57,7 +57,7 @@ test('a node in a container of its own stops announcing 127.0.0.1', () => {
 test('nodes that all announce a wrong address are corrected, then meet, and are checked only then', () => {
   const announcing = withConfig({
     announceIp: '127.0.0.1',
-    announced: { 'cluster-announce-ip': '127.0.0.1' },
+    announceSettings: { 'cluster-announce-ip': '127.0.0.1' },
   });
   const snapshot = changed(cluster({ peer: (p) => (p.id < 'd' ? { ...p, ip: '127.0.0.1' } : p) }), {
     n0: announcing,
@@ -103,13 +103,13 @@ test('a master without replicas that lost its nodes.conf is named, and left to t
 });
 
 test('meeting again is no new risk on a network in which addresses cannot be fixed', () => {
-  const networks = [{ name: 'net', address: '10.0.0.2', isFixed: false }];
+  const networks = [{ name: 'net', address: '10.0.0.2', isStatic: false }];
   const snapshot = changed(
     cluster({ peer: (p, by) => (p.id === 'a' && by === 'a' ? { ...p, ip: '10.0.0.99' } : p) }),
     { n0: inContainer({ networks }) },
   );
   const planned = planRepair({ kind: 'fixAddress', nodes: ['t/n0'] }, snapshot, new Map(), ['net']);
-  expect(planned).toMatchObject({ repair: { kind: 'reintroduceNodes' }, costs: [expect.anything()] });
+  expect(planned).toMatchObject({ repair: { kind: 'reintroduceNodes' }, sideEffects: [expect.anything()] });
   expect(planned.kind === 'repair' ? findUnagreedRisk(planned, []) : planned).toBeUndefined();
 });
 
@@ -124,8 +124,8 @@ test.each([
       ...node,
       container: { ...requireContainer(node), publishedPort: port },
       evidence: evidence({
-        config: { ...config, announceIp: ip, announced },
-        misannounced: { ip, port, met: 'no reply' },
+        config: { ...config, announceIp: ip, announceSettings: announced },
+        wrongAnnouncedAddress: { ip, port, replyOrError: 'no reply' },
       }),
     }),
   });

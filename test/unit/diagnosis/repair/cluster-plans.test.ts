@@ -25,7 +25,7 @@ function says(number: 0 | 1 | 2, { owners = WHOLE, open = [], peers = (p) => p }
   const own = view(ID[number], owners);
   if (!own) throw new Error('a view');
   return observed(number, master(100, [], { ...own, open, peers: own.peers.map(peers) }), {
-    intended: 'master',
+    intendedRole: 'master',
     shard: number,
   });
 }

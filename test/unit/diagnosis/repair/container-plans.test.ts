@@ -18,7 +18,7 @@ import {
 /** A cluster in which n1 is listed at an address that it no longer has. */
 const drifted = (change: Partial<ContainerEvidence> = {}) =>
   changed(cluster({ peer: (p, by) => (p.id === 'b' && by !== 'b' ? { ...p, ip: '10.0.0.99' } : p) }), {
-    n1: inContainer({ networks: [{ name: 't', address: '10.0.0.3', isFixed: false }], ...change }),
+    n1: inContainer({ networks: [{ name: 't', address: '10.0.0.3', isStatic: false }], ...change }),
   });
 
 const nodes = ['t/n1'];
@@ -40,7 +40,7 @@ test('a node at a new address is introduced to the others, or gets a container w
 });
 
 test('a container that would be deleted when it stops is not recreated', () => {
-  const temporary = drifted({ deletedOnceStopped: true, mounts: [] });
+  const temporary = drifted({ isAutoRemoved: true, mounts: [] });
   const why = 'n1 was started with --rm: the engine would delete it, with its data, as soon as it stops';
   expect(inShort(plan({ kind: 'recreateWithVolume', nodes }, temporary))).toEqual([why]);
   expect(inShort(plan({ kind: 'fixAddress', nodes }, temporary))).toEqual(['reintroduceNodes: command']);
@@ -55,7 +55,7 @@ test('a master is not recreated if it would start as a replica of a server with 
     inShort(
       plan(
         { kind: 'recreateWithVolume', nodes: [master.id] },
-        changed(replication(), { n0: withEvidence({ followsAtStart: { ip, port } }) }),
+        changed(replication(), { n0: withEvidence({ replicaOfAtStart: { ip, port } }) }),
       ),
     );
   expect(following('10.9.9.9', 6379)).toEqual([
@@ -86,7 +86,7 @@ test('where the engine allows no fixed addresses, nodes are only introduced to e
     inShort(planRepair({ kind: 'fixAddress', nodes }, snapshot, new Map(), ['t']));
   expect(fixed(drifted())).toEqual(['reintroduceNodes: command']);
   const loose = changed(replication(), {
-    n1: inContainer({ networks: [{ name: 't', address: '10.0.0.3', isFixed: false }] }),
+    n1: inContainer({ networks: [{ name: 't', address: '10.0.0.3', isStatic: false }] }),
   });
   expect(fixed(loose)).toEqual(['network t was created without a subnet']);
 });

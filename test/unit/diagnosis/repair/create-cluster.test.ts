@@ -41,10 +41,13 @@ test.each([
       const answer = master(0, [], view);
       return {
         ...node,
-        answer: answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 0 } } : answer,
+        pollResult:
+          answer.kind === 'data' ? { ...answer, server: { ...answer.server, keyCount: 0 } } : answer,
         evidence: evidence({ isMeantAsMaster }),
       };
     });
-    expect(planRepair({ kind: 'createCluster' }, { ...t, nodes }, new Map())).toMatchObject({ preferred });
+    expect(planRepair({ kind: 'createCluster' }, { ...t, nodes }, new Map())).toMatchObject({
+      defaultStrategy: preferred,
+    });
   },
 );

@@ -1,13 +1,17 @@
 import { expect, test } from 'vitest';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
-import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-function having(keys: number, answer: NodeAnswer, facts: object = {}): NodeAnswer {
+function having(keys: number, answer: PollResult, facts: object = {}): PollResult {
   if (answer.kind !== 'data') throw new Error('not a data node');
-  return { ...answer, server: { ...answer.server, keys }, replication: { ...answer.replication, ...facts } };
+  return {
+    ...answer,
+    server: { ...answer.server, keyCount: keys },
+    replication: { ...answer.replication, ...facts },
+  };
 }
 
 const silent = observed(2, { kind: 'unreachable', since: 0, cause: 'cut off', reason: 'timeout' });
@@ -16,7 +20,7 @@ const silent = observed(2, { kind: 'unreachable', since: 0, cause: 'cut off', re
 function costOf(repair: Repair, ...nodes: NodeSnapshot[]): string[] {
   const planned = planRepair(repair, topology('replication', nodes), new Map());
   if (planned.kind !== 'repair') throw new Error(JSON.stringify(planned));
-  return planned.costs.map((sentence) => render(sentence));
+  return planned.sideEffects.map((sentence) => render(sentence));
 }
 
 test('a silent replica does not prevent the repair of the others', () => {

@@ -10,7 +10,7 @@ import { LEFT_OUT, SETUPS } from '../../../engine/diagnosis/repair/lasting/setup
 import { inContainer, watched } from '../../../fixtures/offline/broken';
 
 test('the advice of each kind of repair is followed to the next start, or a reason says why not', () => {
-  const offered = new Set(ALL_RULES.flatMap(({ repairs }) => repairs));
+  const offered = new Set(ALL_RULES.flatMap(({ repairKinds: repairs }) => repairs));
   const followed = new Set(SETUPS.flatMap(({ repairs }) => repairs.map(({ kind }) => kind)));
   expect([...offered].filter((kind) => !followed.has(kind) && !LEFT_OUT[kind])).toEqual([]);
   expect([...followed].filter((kind) => LEFT_OUT[kind])).toEqual([]);
@@ -26,10 +26,10 @@ interface Circumstances {
 /** The advice for the sentinel n3, which is told to monitor n0 at 10.0.0.2. */
 function adviceFor({ version = '8.0.0', isFixed = false, service, sentinel }: Circumstances): string {
   const nodes = watched().nodes.map((node): NodeSnapshot => {
-    const networks = [{ name: 't', address: node.container?.ip ?? '', isFixed }];
-    const { answer } = node;
-    if (answer.kind !== 'sentinel') return inContainer({ networks })(node);
-    const running = { ...node, answer: { ...answer, server: { ...answer.server, version } } };
+    const networks = [{ name: 't', address: node.container?.ip ?? '', isStatic: isFixed }];
+    const { pollResult } = node;
+    if (pollResult.kind !== 'sentinel') return inContainer({ networks })(node);
+    const running = { ...node, pollResult: { ...pollResult, server: { ...pollResult.server, version } } };
     return inContainer({ networks, ...sentinel })(running);
   });
   const commands = [['SENTINEL', 'MONITOR', 't', '10.0.0.2', '6379', '2']] as const;
@@ -39,7 +39,7 @@ function adviceFor({ version = '8.0.0', isFixed = false, service, sentinel }: Ci
       what: text('{0}', 'step'),
       node: toNodeRef(nodes[3] as NodeSnapshot),
       commands,
-      obstacle: 'uncertain',
+      configSaveObstacle: 'uncertain',
     },
   ]);
   const file = { path: '/conf/s.conf', content: 'sentinel monitor t 127.0.0.1 6379 2\n' };
@@ -47,11 +47,15 @@ function adviceFor({ version = '8.0.0', isFixed = false, service, sentinel }: Ci
     (node) =>
       [
         node.id,
-        { service: service?.(node), options: '', file: node.name === 'n3' ? file : undefined },
+        {
+          composeService: service?.(node),
+          optionsAsConfigLines: '',
+          configFile: node.name === 'n3' ? file : undefined,
+        },
       ] as const,
   );
   return planPermanentEdits(planned, { ...watched(), nodes }, new Map(sources))
-    .map(({ what }) => render(what))
+    .map(({ instruction: what }) => render(what))
     .join('\n');
 }
 
@@ -67,7 +71,7 @@ test.each<[string, Circumstances, string]>([
 
 test.each<[string, Circumstances]>([
   ['is older than 6.2', { version: '6.0.16' }],
-  ['is on the host’s network', { sentinel: { networks: [{ name: 'host', address: '', isFixed: false }] } }],
+  ['is on the host’s network', { sentinel: { networks: [{ name: 'host', address: '', isStatic: false }] } }],
 ])('a sentinel that %s gets an address, which is then fixed', (_, circumstances) => {
   const advice = adviceFor(circumstances);
   expect(advice).toContain('to “sentinel monitor t 10.0.0.2 6379 2”');

@@ -3,7 +3,7 @@ import { withConfigSetting } from '../../../../src/core/model/config/edit';
 import {
   chooseLinkLogin,
   chooseSentinelLogin,
-  type LinkLoginFacts,
+  type LinkLoginCandidates,
 } from '../../../../src/diagnosis/repair-plans/choose-login';
 
 test.each([
@@ -25,21 +25,25 @@ test.each([
 });
 
 /** Each user's password is its name. Only `sync` cannot write. */
-function choice(users: string[], known: string[], facts: Partial<LinkLoginFacts> = {}): string | undefined {
+function choice(
+  users: string[],
+  known: string[],
+  facts: Partial<LinkLoginCandidates> = {},
+): string | undefined {
   const chosen = chooseLinkLogin({
-    users: users.map((name) => ({ name, hashes: [name], canWrite: name !== 'sync' })),
+    users: users.map((name) => ({ name, passwordHashes: [name], canWrite: name !== 'sync' })),
     passwords: known.map((password) => ({ password, hash: password, source: 'file' })),
-    current: {},
+    currentLogin: {},
     peerUsers: [],
     ...facts,
   });
-  return chosen && `${chosen.user}${chosen.isMeantForLinks ? '' : ', unsaved'}`;
+  return chosen && `${chosen.user}${chosen.isDedicatedLinkUser ? '' : ', unsaved'}`;
 }
 
 test('a link keeps its user, or else its password, or else does as its peers do', () => {
   const all = ['default', 'a', 'b', 'c', 'sync'];
-  expect(choice(all, all, { current: { user: 'a', password: 'b' }, peerUsers: ['c'] })).toBe('a');
-  expect(choice(all, all, { current: { user: 'gone', password: 'b' }, peerUsers: ['c'] })).toBe('b');
+  expect(choice(all, all, { currentLogin: { user: 'a', password: 'b' }, peerUsers: ['c'] })).toBe('a');
+  expect(choice(all, all, { currentLogin: { user: 'gone', password: 'b' }, peerUsers: ['c'] })).toBe('b');
   expect(choice(all, all, { peerUsers: ['c'] })).toBe('c');
   expect(choice(all, all)).toBe('sync');
 });
@@ -49,7 +53,7 @@ test('an administrator serves only if there is no other user, and is not saved',
   expect(choice(['admin'], ['admin'])).toBe('admin, unsaved');
 });
 
-test.each<[string, string[], string[], Partial<LinkLoginFacts>, string | undefined]>([
+test.each<[string, string[], string[], Partial<LinkLoginCandidates>, string | undefined]>([
   ['the only user', ['default'], [], {}, 'default'],
   ['an administrator, if no other password is known', ['default', 'app'], [], {}, 'default'],
   ['another user, whose password is in a file', ['default', 'app'], ['app'], {}, 'app'],
@@ -57,12 +61,12 @@ test.each<[string, string[], string[], Partial<LinkLoginFacts>, string | undefin
   ['no administrator in place of a user that was made for links', ['default', 'sync'], [], {}, undefined],
 ])('if we were given the default user’s password, a sentinel gets %s', (_, users, inFiles, facts, wanted) => {
   const chosen = chooseSentinelLogin({
-    users: users.map((name) => ({ name, hashes: [name], canWrite: name !== 'sync' })),
+    users: users.map((name) => ({ name, passwordHashes: [name], canWrite: name !== 'sync' })),
     passwords: [
       { password: 'default', hash: 'default', source: 'other' },
       ...inFiles.map((password) => ({ password, hash: password, source: 'file' as const })),
     ],
-    current: {},
+    currentLogin: {},
     peerUsers: [],
     ...facts,
   });

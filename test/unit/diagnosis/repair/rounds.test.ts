@@ -21,7 +21,7 @@ const setting = (value: string, ...nodes: string[]): Repair => ({
 });
 const harmless = createRepairPlan(setting('1', 't/a'), [command]);
 const cost = text('It costs {0}', 'something');
-const costly = { ...harmless, costs: [cost] };
+const costly = { ...harmless, sideEffects: [cost] };
 
 function risk(later: RepairPlan, ...agreed: RepairPlan[]): string | undefined {
   const found = findUnagreedRisk(later, agreed);
@@ -30,14 +30,14 @@ function risk(later: RepairPlan, ...agreed: RepairPlan[]): string | undefined {
 
 test('a later plan may have routine remarks, and costs that were agreed to, but no others', () => {
   expect(risk(harmless)).toBeUndefined();
-  expect(risk({ ...costly, routineCosts: [cost] })).toBeUndefined();
+  expect(risk({ ...costly, routineSideEffects: [cost] })).toBeUndefined();
   expect(risk(costly, costly)).toBeUndefined();
   expect(risk(costly, harmless)).toBe('It costs something');
 });
 
 test.each<Partial<RepairPlan>>([
   { replicasLosingKeys: ['t/a'] },
-  { overwrites: [{ node: 't/a', by: 't/b', needsConsent: false }] },
+  { overwrites: [{ node: 't/a', sourceNodeId: 't/b', needsConsent: false }] },
   { repair: { kind: 'forgetNodes', clusterIds: ['x'] } },
 ])('a loss is a new risk even if the same was agreed to before: %j', (loss) => {
   expect(risk({ ...costly, ...loss }, { ...costly, ...loss })).toBe('It costs something');
@@ -63,7 +63,7 @@ test('a symptom is repaired with its cause only if it needs the same repair', ()
     ...found(id, withheld),
     causedBy: 'cause',
     remedy: adviceRemedy(text('Fix the cause first')),
-    withheld,
+    repairOnRequest: withheld,
   });
   const all = [
     found('cause', setting('1', 't/a')),
@@ -80,7 +80,7 @@ test('a round has changed something if a repair has become smaller, but not if f
 });
 
 test('a cluster replica may be told the address of the master that was agreed to, unless it is known to lose keys', () => {
-  const overwrite = { node: 't/b', by: 't/a', needsConsent: false };
+  const overwrite = { node: 't/b', sourceNodeId: 't/a', needsConsent: false };
   const connecting: RepairPlan = {
     ...costly,
     repair: { kind: 'reintroduceNodes', nodes: ['t/b'] },
@@ -88,7 +88,7 @@ test('a cluster replica may be told the address of the master that was agreed to
   };
   expect(risk(connecting, connecting)).toBeUndefined();
   for (const later of [
-    { ...connecting, overwrites: [{ ...overwrite, by: 't/c' }] },
+    { ...connecting, overwrites: [{ ...overwrite, sourceNodeId: 't/c' }] },
     { ...connecting, overwrites: [{ ...overwrite, needsConsent: true }] },
     { ...connecting, replicasLosingKeys: ['t/b'] },
   ])

@@ -24,7 +24,15 @@ afterEach(() => void vi.restoreAllMocks());
 const t = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
 
 const finding = (about: string): Finding => ({
-  ...{ id: `rule/${about}`, rule: 'rule', about, severity: 'error', since: 0, nodes: [], evidence: [] },
+  ...{
+    id: `rule/${about}`,
+    rule: 'rule',
+    subjectKey: about,
+    severity: 'error',
+    since: 0,
+    nodes: [],
+    evidence: [],
+  },
   ...{ what: text(about), why: text(about) },
   remedy: repairRemedy({ kind: 'attachReplica', master: about }),
 });
@@ -43,7 +51,7 @@ async function repair(
   say = render,
 ) {
   const app = createHeadlessApplication(offlineMonitor(), 'here', '1.4.0');
-  onTestFinished(() => app.sessions.dispose());
+  onTestFinished(() => app.engineSessions.dispose());
   let findings = [finding(first)];
   const ran: string[] = [];
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
@@ -56,7 +64,7 @@ async function repair(
       ? {
           kind: 'choose',
           question: text('Finish or undo?'),
-          preferred: undefined,
+          defaultStrategy: undefined,
           strategies: (['finish', 'undo'] as const).map((name) => ({
             name,
             label: text(name),
@@ -74,8 +82,13 @@ async function repair(
     findings = [next(about) ?? []].flat().map(finding);
     return [];
   });
-  const operation = { signal: NEVER_ABORTED, step() {}, acceptLoss: true };
-  const { resolved, remarks } = await repairTopology(app, t.id, { finding: named }, operation);
+  const operation = { signal: NEVER_ABORTED, reportStep() {}, acceptLoss: true };
+  const { isResolved: resolved, remarks } = await repairTopology(
+    app,
+    t.id,
+    { findingNameOrId: named },
+    operation,
+  );
   return { resolved, ran, notes: remarks.map((remark) => say(remark)).join() };
 }
 
@@ -142,7 +155,7 @@ const BACKUP = 'The previous data of n1 is in a backup.';
 
 const START: RepairStep = {
   kind: 'start',
-  how: 'start',
+  action: 'start',
   what: text('starts'),
   node: toNodeRef(observed(0, master(0, []))),
 };
@@ -151,8 +164,8 @@ const PROMOTION: RepairStep = {
   ...START,
   kind: 'takeOver',
   what: text('takes over'),
-  shown: [],
-  kills: undefined,
+  displayedCommands: [],
+  masterIdToKill: undefined,
 };
 
 /**
@@ -161,7 +174,7 @@ const PROMOTION: RepairStep = {
  */
 function repairBoth(second: readonly RepairStep[] | Error) {
   const app = createHeadlessApplication(offlineMonitor(), 'here', '1.4.0');
-  onTestFinished(() => app.sessions.dispose());
+  onTestFinished(() => app.engineSessions.dispose());
   let findings = ['first', 'second'].map(finding);
   const [ran, said]: [string[], string[]] = [[], []];
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
@@ -176,7 +189,7 @@ function repairBoth(second: readonly RepairStep[] | Error) {
     async (_context, _id, { repair: done, steps }) => {
       if (aboutOf(done) === 'second' && second instanceof Error) throw second;
       ran.push(`${aboutOf(done)}: ${steps.map(({ kind }) => kind)}`);
-      findings = findings.filter(({ about }) => about !== aboutOf(done));
+      findings = findings.filter(({ subjectKey: about }) => about !== aboutOf(done));
       return [text(BACKUP)];
     },
   );
@@ -184,14 +197,18 @@ function repairBoth(second: readonly RepairStep[] | Error) {
     app,
     t.id,
     {},
-    { signal: NEVER_ABORTED, step: (what) => void said.push(render(what)) },
+    { signal: NEVER_ABORTED, reportStep: (what) => void said.push(render(what)) },
   );
   return { result, ran, said };
 }
 
 test('a confirmed plan that fails does not hide what the one before it has done', async () => {
-  const { resolved, repaired, remarks } = await repairBoth(new Failure(text('n1 rejects it'))).result;
-  expect([resolved, repaired.map((one) => one.finding.about)]).toEqual([false, ['first']]);
+  const {
+    isResolved: resolved,
+    repaired,
+    remarks,
+  } = await repairBoth(new Failure(text('n1 rejects it'))).result;
+  expect([resolved, repaired.map((one) => one.finding.subjectKey)]).toEqual([false, ['first']]);
   expect(remarks.map((remark) => render(remark))).toEqual([
     BACKUP,
     'The repair stopped in round 1: n1 rejects it',
@@ -214,9 +231,9 @@ test('a repair that is canceled still names the backups of the plans that it has
 
 test('a confirmed start runs when it is planned again, but not if it has gained a promotion', async () => {
   const same = repairBoth([START]);
-  expect([(await same.result).resolved, same.ran]).toEqual([true, ['first: start', 'second: start']]);
+  expect([(await same.result).isResolved, same.ran]).toEqual([true, ['first: start', 'second: start']]);
   const grown = repairBoth([PROMOTION, START]);
-  const { resolved, remarks } = await grown.result;
+  const { isResolved: resolved, remarks } = await grown.result;
   expect([resolved, grown.ran]).toEqual([false, ['first: start']]);
   expect(remarks.map((remark) => render(remark)).join()).toContain('would restart or promote n0');
 });

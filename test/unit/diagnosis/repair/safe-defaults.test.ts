@@ -90,16 +90,19 @@ test('a sentinel monitors the master by name if the others do', () => {
 describe('the check after a repair', () => {
   const check = (after: TopologySnapshot) => recheckAfterRepair(replication(), after, findingsOf(after), []);
 
-  test('passes if all nodes are healthy', () => expect(check(replication()).resolved).toBe(true));
+  test('passes if all nodes are healthy', () => expect(check(replication()).isResolved).toBe(true));
 
   test('fails on a new problem', () => {
     const after = changed(replication(), { n1: answering(replicaWith(0, { readOnly: false })) });
-    expect(check(after)).toMatchObject({ resolved: false, remaining: [{ rule: 'writable-replica' }] });
+    expect(check(after)).toMatchObject({
+      isResolved: false,
+      remainingProblems: [{ rule: 'writable-replica' }],
+    });
   });
 
   test('fails if a node has stopped or left the topology', () => {
     const after = changed({ ...replication(), nodes: replication().nodes.slice(0, 2) }, { n1: stopped });
-    const { resolved, unchecked } = check(after);
+    const { isResolved: resolved, problemsWithoutFinding: unchecked } = check(after);
     expect(resolved).toBe(false);
     expect(unchecked.map((one) => render(one))).toEqual([
       'n1 could not be checked: stopped',
@@ -115,12 +118,12 @@ describe('the line to change', () => {
 
   function editsOf(repair: Repair, options: string, content: string): string[] {
     const source: ServerConfigSource = {
-      service: 'copy',
-      options,
-      file: { path: '/conf/redis.conf', content },
+      composeService: 'copy',
+      optionsAsConfigLines: options,
+      configFile: { path: '/conf/redis.conf', content },
     };
     return planPermanentEdits(planOf(repair, snapshot), snapshot, new Map([['t/n1', source]])).map(
-      ({ what }) => render(what),
+      ({ instruction: what }) => render(what),
     );
   }
 

@@ -6,8 +6,8 @@ import { changed, findingsOf, watched } from '../../../fixtures/offline/broken';
 function remedyIf(getsIdAtStart: boolean) {
   const twin = (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
-    answer: node.answer.kind === 'sentinel' ? { ...node.answer, myId: 'same' } : node.answer,
-    evidence: { at: 1, ...node.evidence, getsIdAtStart, container: undefined },
+    pollResult: node.pollResult.kind === 'sentinel' ? { ...node.pollResult, myId: 'same' } : node.pollResult,
+    evidence: { at: 1, ...node.evidence, getsSameIdAtStart: getsIdAtStart, container: undefined },
   });
   const t = changed(watched(), { n3: twin, n4: twin });
   const { remedy } = findingsOf(t).find(({ rule }) => rule === 'same-sentinel-id') ?? expect.unreachable();

@@ -14,7 +14,7 @@ const lines = (planned: RepairPlanResult): string[] =>
     : [planned.kind === 'cannot' ? `cannot: ${render(planned.why)}` : 'choose'];
 
 const watcher = (number: number, change: Partial<SentinelView> = {}): NodeSnapshot =>
-  observed(number, sentinel(change), { intended: 'sentinel', shard: undefined });
+  observed(number, sentinel(change), { intendedRole: 'sentinel', shard: undefined });
 const ELSEWHERE = { masterIp: '10.0.0.3', masterPort: 6380 };
 const plan = (repair: Repair, nodes: readonly NodeSnapshot[]) =>
   lines(planRepair(repair, topology('sentinel', nodes), new Map()));
@@ -67,13 +67,13 @@ describe('resetting', () => {
     const planned = reset([...data, watcher(2), watcher(3)]);
     if (planned.kind !== 'repair') throw new Error('a plan');
     expect(lines(planned)).toEqual(['n2: SENTINEL RESET t', 'n3: SENTINEL RESET t']);
-    expect(planned.steps.map((s) => s.restMs)).toEqual([30_000, undefined]);
+    expect(planned.steps.map((s) => s.delayAfterMs)).toEqual([30_000, undefined]);
     const lacks = planned.steps[0]?.until?.describeUnmet;
     expect(lacks?.(topology('sentinel', [...data, watcher(2), watcher(3)]))).toBe(
       'n2 knows 0 of 1 replicas and 0 of 1 sentinels',
     );
     const failing = watcher(3, { failoverState: 'wait_start' });
-    const hindrance = planned.steps[1]?.unless?.(topology('sentinel', [...data, watcher(2), failing]));
+    const hindrance = planned.steps[1]?.whyMustNotRun?.(topology('sentinel', [...data, watcher(2), failing]));
     expect(hindrance && render(hindrance)).toMatch(/n3 is failing over/);
   });
 
@@ -100,7 +100,7 @@ describe('the master’s password', () => {
     const logins = [{ name: 't', user: 'old' }];
     const named = {
       ...watcher(3),
-      evidence: { at: 1, file: { path: '/f', monitors: [], settings: [], logins } },
+      evidence: { at: 1, sentinelConfigFile: { path: '/f', masterNames: [], settings: [], logins } },
     };
     const repair: Repair = { kind: 'setSentinelPassword', sentinels: ['t/n2', 't/n3'], masterName: 't' };
     expect(plan(repair, [...data, watcher(2), named])).toEqual([
@@ -115,13 +115,13 @@ describe('pointing at the master', () => {
     plan({ kind: 'repoint', replicas: ['t/n1'], master: 't/n0' }, [observed(0, master(100)), second]);
   const rival = (changes: { keys: number; replicationId: string; offset: number }) => {
     const node = observed(1, master(changes.offset));
-    if (node.answer.kind !== 'data') throw new Error('data');
-    const { server, replication } = node.answer;
+    if (node.pollResult.kind !== 'data') throw new Error('data');
+    const { server, replication } = node.pollResult;
     return {
       ...node,
-      answer: {
-        ...node.answer,
-        server: { ...server, keys: changes.keys },
+      pollResult: {
+        ...node.pollResult,
+        server: { ...server, keyCount: changes.keys },
         replication: { ...replication, replicationId: changes.replicationId },
       },
     } as NodeSnapshot;
@@ -166,7 +166,7 @@ describe('a sentinel’s file in its new place', () => {
       configEpoch: 4,
     });
     if (answer.kind !== 'sentinel') throw new Error('a sentinel');
-    const moved = rewriteSentinelFile(FILE, { myId: 'new', views: answer.views }).split('\n');
+    const moved = rewriteSentinelFile(FILE, { myId: 'new', masterViews: answer.masterViews }).split('\n');
     expect(moved).toEqual([
       'sentinel myid new',
       'port 1',

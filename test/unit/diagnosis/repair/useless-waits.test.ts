@@ -14,7 +14,7 @@ const REPLICAS = [1, 2].map((n) => ({
   port: 6379 + n,
   runId: '',
   flags: ['slave'],
-  linkOk: true,
+  isMasterLinkUp: true,
   offset: 100,
 }));
 
@@ -22,7 +22,7 @@ const REPLICAS = [1, 2].map((n) => ({
 function apart(announced: string): TopologySnapshot {
   const change = (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
-    answer: sentinelSays(node.index, { otherSentinels: [], replicas: REPLICAS }),
+    pollResult: sentinelSays(node.index, { otherSentinels: [], replicas: REPLICAS }),
     evidence: { ...node.evidence, at: 1, settings: { 'sentinel announce-ip': announced } },
   });
   return changed(watched(), { n3: change, n4: change, n5: change });
@@ -45,7 +45,7 @@ test('sentinels that can find each other get time to do so', () => {
 test('sentinels that announce 127.0.0.1 are not waited for, and are reported at once', () => {
   const t = apart('127.0.0.1');
   expect(lackingAfterMonitoringAnew(t)).toBeUndefined();
-  expect(recheckAfterRepair(t, t, evaluateRulesWithoutDelay(t, 1000), []).remaining[0]?.rule).toBe(
+  expect(recheckAfterRepair(t, t, evaluateRulesWithoutDelay(t, 1000), []).remainingProblems[0]?.rule).toBe(
     'sentinel-cannot-reach',
   );
   expect(timeToSettle(t)).toBe(0);

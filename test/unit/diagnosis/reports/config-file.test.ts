@@ -44,8 +44,8 @@ describe('changes since', () => {
   test('a value that differs from the file, or from a known default, is reported', () => {
     const running = new Map([...same, ['maxmemory', '100'], ['maxclients', '50']]);
     expect(findRuntimeConfigChanges(file, running)).toEqual([
-      { directive: 'maxmemory', inFile: true, expected: '64mb', running: '100' },
-      { directive: 'maxclients', inFile: false, expected: '10000', running: '50' },
+      { directive: 'maxmemory', isSetInFile: true, startupValue: '64mb', runningValue: '100' },
+      { directive: 'maxclients', isSetInFile: false, startupValue: '10000', runningValue: '50' },
     ]);
   });
 
@@ -53,9 +53,9 @@ describe('changes since', () => {
     const [change] = findRuntimeConfigChanges(file, new Map([...same, ['requirepass', 'other']]));
     expect(change).toEqual({
       directive: 'requirepass',
-      inFile: true,
-      expected: SECRET_MASK,
-      running: SECRET_MASK,
+      isSetInFile: true,
+      startupValue: SECRET_MASK,
+      runningValue: SECRET_MASK,
     });
   });
 });

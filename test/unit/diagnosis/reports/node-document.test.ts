@@ -13,7 +13,7 @@ import { verificationDocument } from '../../../../src/diagnosis/reports/verify-r
 const node: NodeSnapshot = {
   id: 't1/orders-7000',
   name: 'orders-7000',
-  intended: 'master',
+  intendedRole: 'master',
   shard: 0,
   index: 0,
   port: 7000,
@@ -28,14 +28,14 @@ const node: NodeSnapshot = {
     networkName: 'orders',
     volumeName: 'orders-7000',
   },
-  answer: { kind: 'pending' },
+  pollResult: { kind: 'pending' },
 };
 const topology: TopologySnapshot = {
   id: 't1',
   name: 'orders',
   origin: 'created',
   shape: 'cluster',
-  engine: 'e',
+  engineId: 'e',
   spec: undefined,
   state: 'complete',
   nodes: [node],
@@ -78,10 +78,10 @@ const data: QueriedServerDetails = {
 const write = (findings: Partial<NodeReportDetails>, say = (t: Parameters<typeof render>[0]) => render(t)) =>
   renderMarkdown(
     nodeReportDocument(node, topology, {
-      at: Date.UTC(2026, 10, 22, 15, 4, 5),
+      readAt: Date.UTC(2026, 10, 22, 15, 4, 5),
       container: { kind: 'known', value: container },
       server: { kind: 'known', value: data },
-      file: { path: '/data/redis.conf', content: 'port 7000\nrequirepass s3cret\n' },
+      configFile: { path: '/data/redis.conf', content: 'port 7000\nrequirepass s3cret\n' },
       ...findings,
     }),
     say,
@@ -117,7 +117,10 @@ test('a node that does not answer still shows its container, its file, and the c
 });
 
 test('a container that is gone says so and hides nothing else', () => {
-  const written = write({ container: { kind: 'unknown', why: text('no such container') }, file: undefined });
+  const written = write({
+    container: { kind: 'unknown', why: text('no such container') },
+    configFile: undefined,
+  });
   expect(written).toContain('no such container');
   expect(written).toContain('## Memory');
   expect(written).toContain('without a configuration file');

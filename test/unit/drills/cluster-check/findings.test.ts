@@ -67,13 +67,15 @@ test('the suggested keys always share a slot', async () => {
 test('accepting the ids of a report accepts all of its findings', async () => {
   await fc.assert(
     fc.property(anyUses, (uses) =>
-      findingsOf(uses, findingsOf(uses).map(clusterFindingId)).every(({ accepted }) => accepted),
+      findingsOf(uses, findingsOf(uses).map(clusterFindingId)).every(({ isAccepted: accepted }) => accepted),
     ),
   );
 });
 
 test('an entry does not accept a command that also has other keys', () => {
-  expect(findingsOf([['user:1', 'order:1']], ['SINTER user:*', 'MGET'])).toMatchObject([{ accepted: false }]);
+  expect(findingsOf([['user:1', 'order:1']], ['SINTER user:*', 'MGET'])).toMatchObject([
+    { isAccepted: false },
+  ]);
 });
 
 test('keys without a pattern give few findings, and all are counted', () => {
@@ -81,7 +83,7 @@ test('keys without a pattern give few findings, and all are counted', () => {
     `${i}`.replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit))),
   );
   expect(findingsOf(words.map((word) => [`user:${word}`, `cart:${word}`]))).toMatchObject([
-    { patterns: ['cart:*', 'user:*'], count: 2000 },
+    { keyPatterns: ['cart:*', 'user:*'], count: 2000 },
   ]);
   const findings = findingsOf(words.map((word) => [word, 'x']));
   expect([findings.length, findings[0]?.count]).toEqual([21, 1980]);
@@ -96,13 +98,13 @@ test('key names stay text, also in Markdown, and hide nothing that follows them'
     clusterCheckReport(
       '',
       {
-        commands: 1,
+        commandCount: 1,
         findings,
         unusedAcceptedEntries: [],
         unrecordedNodes: [],
         nodesRunUnrecorded: [],
         forwardedShare: 'all',
-        refused: [],
+        refusedCommands: [],
       },
       '',
     ),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { sliceArgs } from '../../../../src/core/model/slots/key-positions';
-import { MonitorParser } from '../../../../src/drills/programs/monitor-parser';
+import { MonitorFeedParser } from '../../../../src/drills/programs/monitor-parser';
 
 const CLIENT = `id=7 addr=h:1 flags=N name=${'n'.repeat(80)}\n`;
 
@@ -16,7 +16,7 @@ const STREAM = Buffer.from(
 );
 
 function parse(chunkBytes: number, maxCommandBytes?: number): unknown[] {
-  const parser = new MonitorParser(maxCommandBytes);
+  const parser = new MonitorFeedParser(maxCommandBytes);
   const chunks = Array.from({ length: Math.ceil(STREAM.length / chunkBytes) }, (_, i) =>
     STREAM.subarray(i * chunkBytes, (i + 1) * chunkBytes),
   );

@@ -47,7 +47,7 @@ function executed(
       source: 'h:1',
       database,
       name,
-      length: words.length,
+      argCount: words.length,
       argAt: (i: number) => words[i] ?? '',
     };
     traffic.add(command, commandKeysOf(command, POSITIONS) ?? []);
@@ -67,12 +67,12 @@ const adviceOf = (findings: readonly ClusterFinding[]): string =>
 
 const checkOf = (findings: readonly ClusterFinding[]): RecordedClusterCheck => ({
   ...{
-    commands: 9,
+    commandCount: 9,
     findings,
     unusedAcceptedEntries: [],
     unrecordedNodes: [],
     nodesRunUnrecorded: [],
-    refused: [],
+    refusedCommands: [],
   },
   forwardedShare: 'all',
 });
@@ -120,7 +120,7 @@ test('commands that ask all masters are refused in a transaction or script, and 
 
   const tally = new ClusterFindingTally([]);
   const scripted = new ServerTrafficAnalyzer((incident) => tally.add(incident), true);
-  const command = { at: 0, database: 0, length: 1, argAt: () => '' };
+  const command = { at: 0, database: 0, argCount: 1, argAt: () => '' };
   scripted.add({ ...command, source: 'h:1', name: 'FCALL' }, ['idx']);
   scripted.add({ ...command, source: 'lua', name: 'FT.AGGREGATE' }, []);
   expect(briefly(tally.findings)).toEqual(['refused all-shards FT.AGGREGATE']);
@@ -147,7 +147,7 @@ test.for([
 ])('the keys of %s are not for the user to rename: %s', ([library = '', commands = '', outcome]) => {
   const { findings } = executed(commands, 'redis-py');
   expect(findings).toMatchObject([{ outcome, hashTag: undefined }]);
-  expect(findings[0]?.patterns).not.toContain('*:*');
+  expect(findings[0]?.keyPatterns).not.toContain('*:*');
   expect(adviceOf(findings)).toContain(library);
 });
 

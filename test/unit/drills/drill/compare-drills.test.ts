@@ -8,7 +8,7 @@ import { sentinelDrill } from '../../../page/snapshots/drill';
 const drill = (changes: Partial<DrillReport>): DrillReport => ({ ...sentinelDrill, ...changes });
 
 test('only the settings that differ are listed, including empty and missing ones', () => {
-  const { differences, note } = compareDrills(
+  const { settingDifferences: differences, whyNoDifferences: note } = compareDrills(
     drill({ settings: { version: 'redis 7.0.15', save: '', replicas: '2' } }),
     drill({ settings: { version: 'valkey 9.1.0', save: '60 1', replicas: '2', quorum: '2' } }),
   );
@@ -23,7 +23,10 @@ test('only the settings that differ are listed, including empty and missing ones
 test('a stored report without settings still opens, and its settings are not called the same', () => {
   const old = drill({ settings: undefined });
   expect(isDrillReport(JSON.parse(JSON.stringify(old)))).toBe(true);
-  const { differences, note } = compareDrills(old, drill({ settings: { save: '' } }));
+  const { settingDifferences: differences, whyNoDifferences: note } = compareDrills(
+    old,
+    drill({ settings: { save: '' } }),
+  );
   expect(differences).toEqual([]);
   expect(note && render(note)).toContain('cannot be compared');
 });

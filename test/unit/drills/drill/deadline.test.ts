@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { latestFaultEndTime } from '../../../../src/drills/drill/deadline';
@@ -22,7 +22,7 @@ test.each([
   expect(latestFaultEndTime(deadline, { fault }, 2000)).toBe(end);
 });
 
-const BACK: ProgramImpact = {
+const BACK: ClientProgramImpact = {
   name: 'shop',
   library: '',
   user: 'default',
@@ -38,7 +38,7 @@ const BACK: ProgramImpact = {
   lostWrites: 0,
 };
 
-test.each<[string, Partial<ProgramImpact>, string, string]>([
+test.each<[string, Partial<ClientProgramImpact>, string, string]>([
   ['is back', {}, 'survived', 'unknown'],
   ['is not back', { outcome: 'gone', ending: 'silent' }, 'failed', 'unknown'],
   ['hung for the whole hold', { hung: true }, 'failed', 'failed'],

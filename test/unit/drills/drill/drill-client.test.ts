@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { NoReply } from '../../../../src/core/redis/reply';
+import { NoReplyError } from '../../../../src/core/redis/reply';
 import { type DrillClientConnections, DrillWriter } from '../../../../src/drills/drill/drill-client';
 
 const forever = () => new Promise<never>(() => {});
@@ -24,7 +24,7 @@ test.concurrent.for([
         await reach(name);
         if (name === 'old' && written.length > 0) {
           isFrozen = true;
-          throw new NoReply('no reply');
+          throw new NoReplyError('no reply');
         }
         written.push(name);
       },
@@ -38,6 +38,6 @@ test.concurrent.for([
     context.onTestFinished(() => void writer.stop());
     writer.start();
     await context.expect.poll(() => written.slice(0, 2), { timeout: 10_000 }).toEqual(['old', 'new']);
-    expect(writer.refusals).toEqual([{ words: 'ETIMEDOUT no reply in time', times: 2 }]);
+    expect(writer.writeErrors).toEqual([{ words: 'ETIMEDOUT no reply in time', times: 2 }]);
   },
 );

@@ -6,7 +6,7 @@ import { sentinelDrill } from '../../../page/snapshots/drill';
 
 const phases = (changes: Partial<DrillReport>): string[] =>
   drillPhases({ ...sentinelDrill, ...changes }).map(
-    ({ fromMs, toMs, what }) => `${fromMs}-${toMs} ${render(what)}`,
+    ({ fromMs, toMs, label: what }) => `${fromMs}-${toMs} ${render(what)}`,
   );
 
 test('phases are combined if their boundary was not seen before clients recovered', () => {

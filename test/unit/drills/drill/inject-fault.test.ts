@@ -15,7 +15,7 @@ import {
 import { text } from '../../../../src/core/model/text';
 import type { NodeProvisioner } from '../../../../src/core/monitor/monitor-interfaces';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { ConnectionLost, ServerError } from '../../../../src/core/redis/reply';
+import { ConnectionLostError, ServerError } from '../../../../src/core/redis/reply';
 import { beginFault, continueFault } from '../../../../src/drills/drill/inject-fault';
 import type { DrillPlan } from '../../../../src/drills/drill/plan-drill';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
@@ -54,13 +54,13 @@ beforeEach(async () => {
   const run = async ([command]: readonly string[]) => {
     if (command === 'INFO') return `rdb_last_bgsave_status:${lastSnapshot}`;
     if (command !== 'BGSAVE') return 'OK';
-    if (losesConnection) throw new ConnectionLost('x');
+    if (losesConnection) throw new ConnectionLostError('x');
     lastSnapshot = processLimit > 1 ? 'ok' : 'err';
     if (lastSnapshot === 'err') throw new ServerError('ERR');
     return 'Background saving started';
   };
   const connection = Object.assign(
-    new NodeConnection({ key: 'a', name: 'a', login: async () => undefined }),
+    new NodeConnection({ routesKey: 'a', name: 'a', readLogin: async () => undefined }),
     { run },
   );
   monitor = offlineMonitor({ connect: async () => engine, connectionTo: async () => connection });
@@ -81,7 +81,7 @@ const record: DrillRecord = {
   keys: [],
 };
 const victim = { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 };
-const operation: OperationContext = { signal: NEVER_ABORTED, step: () => {} };
+const operation: OperationContext = { signal: NEVER_ABORTED, reportStep: () => {} };
 
 test('a node with a bad connection is away for one second in every four, until another process takes over', async () => {
   const flaky: DrillRecord = { ...record, fault: 'flaky' };
@@ -112,6 +112,6 @@ test('once a snapshot has failed, the container may have as many processes as be
 
 test('if the connection is lost instead, the container also gets its process limit back', async () => {
   losesConnection = true;
-  await expect(beginFault({ monitor, operation }, cannotSave, plan)).rejects.toThrow(ConnectionLost);
+  await expect(beginFault({ monitor, operation }, cannotSave, plan)).rejects.toThrow(ConnectionLostError);
   expect(processLimit).toBe(256);
 });

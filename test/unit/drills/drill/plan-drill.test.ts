@@ -30,7 +30,7 @@ const refusal = (plan: ReturnType<typeof planDrill>): string => {
 };
 const replicated = [observed(0, master(100, [[1, 100]])), observed(1, replica(0))];
 const watcher = (number: number, verdict = 'OK 1 usable Sentinels.') =>
-  observed(number, sentinel({ quorumVerdict: verdict, downAfterMs: 3000 }), { intended: 'sentinel' });
+  observed(number, sentinel({ ckquorumReply: verdict, downAfterMs: 3000 }), { intendedRole: 'sentinel' });
 
 /** A cluster of so many masters, each with a replica unless told otherwise. */
 function cluster(masters: number, replicas = true): TopologySnapshot {
@@ -104,9 +104,9 @@ describe('a plan', () => {
   });
 
   test('is refused if no sentinel can tell clients where the master is', () => {
-    const withoutViews = { ...sentinel(), views: [] };
-    const idle = observed(5, withoutViews, { intended: 'sentinel' });
-    const stopped = observed(6, { kind: 'notRunning', since: 1 }, { intended: 'sentinel' });
+    const withoutViews = { ...sentinel(), masterViews: [] };
+    const idle = observed(5, withoutViews, { intendedRole: 'sentinel' });
+    const stopped = observed(6, { kind: 'notRunning', since: 1 }, { intendedRole: 'sentinel' });
     const lost = topology('sentinel', [...replicated, idle, stopped]);
     expect(refusal(planDrill(lost, first(lost), 'kill'))).toBe(
       'no sentinel names a master, so clients already cannot write',
@@ -155,7 +155,7 @@ describe('a plan', () => {
 
   test('only a master can be full, and nobody takes over from one that responds', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
-    expect(planned(planDrill(t, first(t), 'full')).rescue.kind).toBe('none');
+    expect(planned(planDrill(t, first(t), 'full')).expectedRecovery.kind).toBe('none');
     for (const node of t.nodes.slice(1)) {
       expect(possibleFaults(node, t)).not.toContain('full');
       expect(refusal(planDrill(t, node, 'full'))).toBe('this fault can only be applied to a master');
@@ -164,8 +164,12 @@ describe('a plan', () => {
 
   test('a master that cannot save refuses PING too, which only sentinels take for down', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
-    expect(planned(planDrill(t, first(t), 'cannotSave')).rescue).toMatchObject({ kind: 'failover' });
-    expect(planned(planDrill(cluster(3), first(cluster(3)), 'cannotSave')).rescue.kind).toBe('none');
+    expect(planned(planDrill(t, first(t), 'cannotSave')).expectedRecovery).toMatchObject({
+      kind: 'failover',
+    });
+    expect(planned(planDrill(cluster(3), first(cluster(3)), 'cannotSave')).expectedRecovery.kind).toBe(
+      'none',
+    );
     expect(refusal(planDrill(t, first(t), 'cannotSave', 'none'))).toMatch(/the node keeps no data on disk/);
     for (const node of t.nodes.slice(1))
       expect(refusal(planDrill(t, node, 'cannotSave'))).toBe('this fault can only be applied to a master');
@@ -175,8 +179,8 @@ describe('a plan', () => {
 
   test('a busy master is replaced like one that hangs, a slow one is not; a sentinel runs no scripts', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
-    expect(planned(planDrill(t, first(t), 'busy')).rescue.kind).toBe('failover');
-    expect(planned(planDrill(t, first(t), 'slow')).rescue.kind).toBe('none');
+    expect(planned(planDrill(t, first(t), 'busy')).expectedRecovery.kind).toBe('failover');
+    expect(planned(planDrill(t, first(t), 'slow')).expectedRecovery.kind).toBe('none');
     for (const fault of ['busy', 'slow'] as const)
       expect(t.nodes.map((node) => possibleFaults(node, t).includes(fault))).toEqual([true, true, false]);
   });
@@ -184,7 +188,7 @@ describe('a plan', () => {
   test('a bad connection lasts for three interruptions, and is no reason for a failover', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
     const flaky = planned(planDrill(t, first(t), 'flaky'));
-    expect(flaky.rescue.kind).toBe('none');
+    expect(flaky.expectedRecovery.kind).toBe('none');
     expect(flaky.maxFaultMs).toBe(9000);
   });
 
@@ -200,16 +204,22 @@ describe('a plan', () => {
     const spread = on(cluster(3), 'abbcca');
     const [, replicaOfFirst] = spread.nodes;
     if (!replicaOfFirst) throw new Error('no replica');
-    const { victim, mastersToWrite, rescue } = planned(planDrill(spread, replicaOfFirst, 'machine'));
+    const {
+      victim,
+      mastersToWrite,
+      expectedRecovery: rescue,
+    } = planned(planDrill(spread, replicaOfFirst, 'machine'));
     expect([victim.name, mastersToWrite[0]?.name, rescue.kind]).toEqual(['n3', 'n1', 'failover']);
-    expect(planned(planDrill(on(cluster(3), 'ababcc'), first(spread), 'machine')).rescue.kind).toBe('none');
+    expect(planned(planDrill(on(cluster(3), 'ababcc'), first(spread), 'machine')).expectedRecovery.kind).toBe(
+      'none',
+    );
     expect(refusal(planDrill(on(cluster(3), 'abcdef'), first(spread), 'machine'))).toMatch(/no other node/);
     expect(possibleFaults(first(cluster(3)), cluster(3))).not.toContain('machine');
 
     const watched = topology('sentinel', [...replicated, watcher(5), watcher(6), watcher(7)]);
     const rescued = (machines: string) => {
       const t = on(watched, machines);
-      return planned(planDrill(t, first(t), 'machine')).rescue.kind;
+      return planned(planDrill(t, first(t), 'machine')).expectedRecovery.kind;
     };
     expect([rescued('ababc'), rescued('abaab')]).toEqual(['failover', 'none']);
   });
@@ -236,11 +246,12 @@ test('the plan warns if the keys of the drill may not fit into a master', () => 
   const expected = (freeBytes: number): string => {
     const t = cluster(3);
     const node = first(t);
-    if (node.answer.kind !== 'data') throw new Error('no answer');
-    const server = { ...node.answer.server, usedMemory: 1e6, maxMemory: 1e6 + freeBytes };
-    const limited = { ...node, answer: { ...node.answer, server } };
+    if (node.pollResult.kind !== 'data') throw new Error('no answer');
+    const server = { ...node.pollResult.server, usedMemory: 1e6, maxMemory: 1e6 + freeBytes };
+    const limited = { ...node, pollResult: { ...node.pollResult, server } };
     return render(
-      planned(planDrill({ ...t, nodes: t.nodes.with(0, limited) }, limited, 'freeze')).rescue.expect,
+      planned(planDrill({ ...t, nodes: t.nodes.with(0, limited) }, limited, 'freeze')).expectedRecovery
+        .expect,
     );
   };
   expect(expected(1000)).toContain('cause other keys to be evicted');

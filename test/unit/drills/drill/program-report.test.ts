@@ -9,7 +9,7 @@ import {
 import { drillReportLines } from '../../../../src/cli/drills/drill-lines';
 import { withFailedChecks } from '../../../../src/cli/drills/drill-verdict';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { isText, render, text } from '../../../../src/core/model/text';
 import { isDrillReport } from '../../../../src/core/stored/activity';
 import { compareDrills, findBaselineDrill } from '../../../../src/drills/drill/compare-drills';
@@ -28,7 +28,7 @@ import {
 } from '../../../../src/topologies/connection-code/libraries/node-redis-watchdogs';
 import { curedProgram, hungProgram, programs, sentinelDrill } from '../../../page/snapshots/drill';
 
-const drillOf = (all: readonly ProgramImpact[], changes: Partial<DrillReport> = {}): DrillReport => ({
+const drillOf = (all: readonly ClientProgramImpact[], changes: Partial<DrillReport> = {}): DrillReport => ({
   ...sentinelDrill,
   programs: all,
   ...changes,
@@ -36,7 +36,7 @@ const drillOf = (all: readonly ProgramImpact[], changes: Partial<DrillReport> = 
 
 const unnamed = { ...hungProgram, name: '' };
 
-test.each<[string, ProgramImpact[]]>([
+test.each<[string, ClientProgramImpact[]]>([
   ['shop hung, was interrupted for 37 s, and lost 371 writes.', [hungProgram]],
   ['Your ioredis program hung, was interrupted for 37 s, and lost 371 writes.', [unnamed]],
   [
@@ -100,7 +100,7 @@ test('figures do not call an open end or an unknown loss exact', () => {
 
 test('the time that a program stays behind after the promotion is a phase of its own', () => {
   const phases = programPhases(drillOf([hungProgram]), hungProgram);
-  expect(phases.slice(2).map(({ fromMs, toMs, what }) => [fromMs, toMs, render(what)])).toEqual([
+  expect(phases.slice(2).map(({ fromMs, toMs, label: what }) => [fromMs, toMs, render(what)])).toEqual([
     [5284, 5589, 'sessions-6380 is promoted'],
     [5589, 37_080, 'shop does not move to the new master'],
     [8300, 8300, 'The fault is undone'],
@@ -109,7 +109,11 @@ test('the time that a program stays behind after the promotion is a phase of its
 
 describe('a comparison', () => {
   test('is about the programs, and keeps the test clients apart', () => {
-    const { verdict, results, testClients } = compareDrills(drillOf([hungProgram]), drillOf([curedProgram]));
+    const {
+      verdict,
+      resultRows: results,
+      testClientRows: testClients,
+    } = compareDrills(drillOf([hungProgram]), drillOf([curedProgram]));
     expect(render(verdict)).toBe(
       'Later drill: shop was interrupted for 6.4 s instead of 37 s. Lost writes: 0 instead of 371.',
     );
@@ -164,10 +168,10 @@ describe('in a terminal', () => {
 
 test('a Markdown file begins with the limits that were exceeded', () => {
   const report = '# shop\n\napp came back.\n';
-  const check = { what: 'app survives', failurePrefix: 'app' };
+  const check = { title: 'app survives', failurePrefix: 'app' };
   expect([
-    withFailedChecks(report, [{ ...check, failure: undefined }]),
-    withFailedChecks(report, [{ ...check, failure: 'interrupted for 7 s' }]),
+    withFailedChecks(report, [{ ...check, failureMessage: undefined }]),
+    withFailedChecks(report, [{ ...check, failureMessage: 'interrupted for 7 s' }]),
   ]).toEqual([report, '# shop\n\nThe drill failed. app: interrupted for 7 s.\n\napp came back.\n']);
 });
 
@@ -177,7 +181,7 @@ test('in Markdown, the headline is followed by the line to add, and then by the 
   );
 });
 
-test.each<[string, Partial<ProgramImpact>, DrillReport['shape'], string]>([
+test.each<[string, Partial<ClientProgramImpact>, DrillReport['shape'], string]>([
   ['ioredis', {}, 'sentinel', IOREDIS_RECONNECT_CODE],
   ['node-redis', {}, 'cluster', NODE_REDIS_CLUSTER_WATCHDOG_CODE],
   ['node-redis', { via: 'endpoint' }, 'sentinel', nodeRedisPingWatchdogCode(0)],

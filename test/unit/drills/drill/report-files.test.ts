@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const context = {
   monitor: { store: { get: () => ({ name: 'sessions' }) } },
-  activity: { latest: () => [drilled({ ...sentinelDrill, at: 1 }), drilled(sentinelDrill)] },
+  activity: { latestEntries: () => [drilled({ ...sentinelDrill, at: 1 }), drilled(sentinelDrill)] },
 } as unknown as CommandContext;
 const { at } = sentinelDrill;
 
@@ -36,7 +36,7 @@ test('closing the save dialog cancels, and a report that no longer exists is ref
 });
 
 test('a report on programs has what happened to each, and what helps', async () => {
-  const activity = { latest: () => [watched] };
+  const activity = { latestEntries: () => [watched] };
   await copyDrillReport(
     { ...context, activity: activity } as unknown as CommandContext,
     't',

@@ -14,9 +14,11 @@ test('the start of a program and its drill are shown and canceled as one', async
     't',
     { stage: 'starting', fault: 'kill', command: 'npm start' },
     async (outer) => {
-      const { signal } = withDrillTracker(outer, { signal: NEVER_ABORTED, step });
+      const { signal } = withDrillTracker(outer, { signal: NEVER_ABORTED, reportStep: step });
       await runningDrills.track('t', { stage: 'preparing', fault: 'kill', victim: 'a' }, async (inner) => {
-        withDrillTracker(inner, { signal: NEVER_ABORTED, step }).step(text('Killing {0}', 'a'));
+        withDrillTracker(inner, { signal: NEVER_ABORTED, reportStep: step }).reportStep(
+          text('Killing {0}', 'a'),
+        );
         runningDrills.cancel('t');
       });
       expect(signal.aborted).toBe(true);
@@ -24,7 +26,7 @@ test('the start of a program and its drill are shown and canceled as one', async
         stage: 'preparing',
         command: 'npm start',
         isCanceling: true,
-        activity: step.mock.lastCall?.[0],
+        currentStep: step.mock.lastCall?.[0],
       });
     },
   );
@@ -52,7 +54,7 @@ test('a sampled program stays at a silent master until it uses another one inste
   const nodesOf = (...spans: [node: string, seenAt: number, to: number][]) => {
     const served = spans.map(([node, seenAt, to]) => ({ node, firstSampledAt: seenAt, to }));
     return nodeUsageFromSamples([
-      { program: {}, servedSpans: served, connections: new Map() } as unknown as ProgramRecord,
+      { program: {}, servedSpans: served, connectionCountByNode: new Map() } as unknown as ProgramRecord,
     ])[0]?.nodes;
   };
   expect(nodesOf(['a', 0, 10], ['b', 0, 50])).toEqual(['a', 'b']);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { steadyWorkWaitEndTime } from '../../../../src/drills/drill/deadline';
+import { steadyWorkloadDeadline } from '../../../../src/drills/drill/deadline';
 
 test.each([
   [undefined, 20_000],
@@ -7,5 +7,5 @@ test.each([
   [70_000, 10_000],
   [40_000, 0],
 ])('with a time limit of %s ms, a run waits %i ms for steady work', (at, waitMs) => {
-  expect(Math.max(0, steadyWorkWaitEndTime(at === undefined ? undefined : { at }, 0))).toBe(waitMs);
+  expect(Math.max(0, steadyWorkloadDeadline(at === undefined ? undefined : { at }, 0))).toBe(waitMs);
 });

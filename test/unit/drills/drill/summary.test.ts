@@ -29,7 +29,7 @@ import { contextWith } from '../../ui/commands/context';
 const shop = topology('sentinel', [
   observed(0, master(100, [[1, 100]])),
   observed(1, replica(0)),
-  observed(2, sentinel(), { intended: 'sentinel' }),
+  observed(2, sentinel(), { intendedRole: 'sentinel' }),
 ]);
 
 const stateWith = (programs: readonly object[] = []): Memento =>
@@ -55,7 +55,10 @@ function openFolder(files: Readonly<Record<string, string>>): string {
 async function summary(changes: Partial<DrillChoice> = {}): Promise<DrillChoice> {
   const state = stateWith();
   const first = { ...(await defaultDrillChoice(state, shop)), ...changes };
-  return askForDrillChoice({ topology: shop, state, isEndpointInUse: false, planDrill: plan }, first);
+  return askForDrillChoice(
+    { topology: shop, workspaceState: state, isEndpointInUse: false, planDrill: plan },
+    first,
+  );
 }
 
 let seen = 0;
@@ -76,7 +79,7 @@ test('one Enter chooses the defaults: run the workspace’s server.js and freeze
   shown.enter();
   expect(await done).toEqual({
     program: { line: 'node server.js', folder },
-    connection: 'endpoint',
+    connectionMode: 'endpoint',
     oldConnections: 'keep',
     fault: 'freeze',
   });
@@ -128,7 +131,7 @@ test('each answer leads back to the summary, and no input closes before the next
   last.enter();
   expect(await done).toMatchObject({
     program: { line: 'python app.py', folder },
-    connection: 'nodes',
+    connectionMode: 'nodes',
     fault: 'freeze',
   });
   expect(lastClosed).toHaveBeenCalled();
@@ -145,12 +148,15 @@ test('a drill that is not possible says why, and Enter does not start it', async
   (await next()).choose('Node');
   (await next()).choose('n1');
   (await next()).enter();
-  expect(await done).toMatchObject({ victim: 't/n1', fault: 'restart' });
+  expect(await done).toMatchObject({ victimId: 't/n1', fault: 'restart' });
 });
 
 test('after a setback, Enter changes the answer that is to blame', async () => {
   const program = { line: 'npm start', folder: '/shop' };
-  const done = summary({ program, startProblem: { field: 'url', url: 'http://localhost:1/' } });
+  const done = summary({
+    program,
+    startProblem: { suspectedField: 'url', failedUrl: 'http://localhost:1/' },
+  });
   (await next()).enter();
   const box = await next();
   expect([box.kind, box.value]).toEqual(['text', '']);
@@ -168,8 +174,8 @@ test('a program that exits without the variables for sentinels is led to the row
   const advice = sentinelConnectionAdvice('sentinel', choice);
   expect(advice && render(advice)).toMatch(/REDIS_SENTINELS.*“Connects to”.*“Sentinels”/);
   expect(sentinelConnectionAdvice('replication', choice)).toBeUndefined();
-  expect(guessProgramStartProblem('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({
-    field: 'program',
+  expect(guessProgramStartProblem('sentinel', { ...choice, connectionMode: 'nodes' }, false)).toEqual({
+    suspectedField: 'program',
   });
 
   const done = summary({ ...choice, startProblem: guessProgramStartProblem('sentinel', choice, false) });
@@ -182,7 +188,7 @@ test('a program that exits without the variables for sentinels is led to the row
   rows.enter();
   (await next()).choose('Sentinels');
   (await next()).enter();
-  expect((await done).connection).toBe('nodes');
+  expect((await done).connectionMode).toBe('nodes');
 });
 
 test('a dialog follows for other people’s servers and for warnings, and otherwise not', async () => {
@@ -206,7 +212,7 @@ test('a script takes the place of the program and the fault, and one that cannot
   const fixed = await next();
   await vi.waitFor(() => expect(fixed.items[0]?.label).toContain('Start the drill'));
   fixed.enter();
-  expect(await done).toMatchObject({ script, program: undefined, fault: 'none' });
+  expect(await done).toMatchObject({ scriptPath: script, program: undefined, fault: 'none' });
 });
 
 test('Restricted Mode offers no script', async () => {

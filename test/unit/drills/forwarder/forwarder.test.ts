@@ -89,6 +89,6 @@ test.each(['close', 'silence'] as const)('a command that was counted is sent bef
   server._write = (chunk) => void sent.push(String(chunk));
   const link = new ForwardedConnection(client, server, () => listenerOf([]));
   client.emit('data', Buffer.from('INCR a\r\n'));
-  link[end]();
+  link[end === 'silence' ? 'makeUnresponsive' : end]();
   expect(sent).toEqual(['INCR a\r\n']);
 });

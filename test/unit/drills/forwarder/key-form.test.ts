@@ -1,7 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
-import { maskNumbersInKey, matchesMaskedKey } from '../../../../src/drills/programs/work/pattern-trackers';
+import {
+  maskNumbersInKey,
+  matchesMaskedKey,
+} from '../../../../src/drills/programs/workloads/pattern-trackers';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 

@@ -16,7 +16,8 @@ function follow(client: string, server: string, sizes: readonly number[] = [Infi
   const kept: unknown[] = [];
   const conversation = new ReplyMatcher({
     onCommand: (command) => kept.push(command),
-    onReply: ({ name, key }, { kind, code }) => heard.push([name, key, kind, code].filter(Boolean).join(' ')),
+    onReply: ({ name, key }, { kind, errorCode: code }) =>
+      heard.push([name, key, kind, code].filter(Boolean).join(' ')),
     onUnparsableStream: (why) => heard.push(`unknown: ${why}`),
   });
   const chunks = (stream: string): Buffer[] => {

@@ -1,6 +1,9 @@
 // docs/client-libraries.md lists what a report prints for each entry of the catalog. Update it with `-u`.
 import { expect, test } from 'vitest';
-import type { ProgramImpact, StalledProgramWork } from '../../../../src/core/model/observed/program-impact';
+import type {
+  ClientProgramImpact,
+  StalledWorkload,
+} from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import {
   CLIENT_FRAMEWORKS,
@@ -16,14 +19,14 @@ import {
 import { isIndirect } from '../../../fixtures/offline/indirect-advice';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 
-type Seen = Partial<ProgramImpact>;
+type Seen = Partial<ClientProgramImpact>;
 
 interface Step {
   readonly words: readonly string[];
   readonly line: string | undefined;
 }
 
-const hung = (via: Seen['via'], waited: Omit<StalledProgramWork, 'on'> = { kind: 'command' }): Seen => ({
+const hung = (via: Seen['via'], waited: Omit<StalledWorkload, 'on'> = { kind: 'command' }): Seen => ({
   via,
   ending: 'silent',
   waited: [{ ...waited, on: 'oldMaster' }],
@@ -88,8 +91,8 @@ function cure(
   failure: ClientFailureKind,
   recognized: RecognizedClientStack,
 ): Step[] {
-  if (entry.tested?.survivedFailures?.includes(failure)) return [];
-  const program: ProgramImpact = {
+  if (entry.tested?.failuresSurvivedByDefault?.includes(failure)) return [];
+  const program: ClientProgramImpact = {
     ...{ name: 'api', library: '', user: '', host: '', connections: 1, perSecond: 1, refusals: [] },
     ...{ outcome: 'gone', ending: undefined, node: 'a', silentMs: 9000, fromMs: 0, ...EXAMPLES[failure] },
   };
@@ -138,7 +141,9 @@ function section(
   const { title, tested } = entry;
   const items = itemsOf(entry, failures, recognized);
   const untested = `This was not tested with ${title}.`;
-  const survives = tested?.survivedFailures?.map((failure) => CLIENT_FAILURE_TITLES[failure]).join('; ');
+  const survives = tested?.failuresSurvivedByDefault
+    ?.map((failure) => CLIENT_FAILURE_TITLES[failure])
+    .join('; ');
   return [
     `### ${title}${tested ? ` ${tested.version}` : ''}\n`,
     ...(survives ? [`Its defaults prevent these: ${survives}.\n`] : []),
@@ -147,13 +152,14 @@ function section(
   ].join('\n');
 }
 
-const indirectRows = CLIENT_LIBRARIES.flatMap(({ title, endpoint, indirectOptions = [] }) =>
-  [endpoint?.timeout ?? '', endpoint?.readOnly ?? ''].flatMap((option) => {
-    const forms = indirectOptions
-      .filter(({ optionPattern }) => optionPattern.test(option))
-      .map(({ line }) => `\`${line(option)}\``);
-    return forms.length > 0 ? [`| ${title} | \`${/\w+/.exec(option)}\` | ${forms.join('<br>')} |`] : [];
-  }),
+const indirectRows = CLIENT_LIBRARIES.flatMap(
+  ({ title, endpointReconnectCode: endpoint, indirectOptions = [] }) =>
+    [endpoint?.timeout ?? '', endpoint?.readOnlyErrorOption ?? ''].flatMap((option) => {
+      const forms = indirectOptions
+        .filter(({ optionPattern }) => optionPattern.test(option))
+        .map(({ line }) => `\`${line(option)}\``);
+      return forms.length > 0 ? [`| ${title} | \`${/\w+/.exec(option)}\` | ${forms.join('<br>')} |`] : [];
+    }),
 );
 
 const INDIRECT_HEAD = '| Client | Option | Use one of |\n|---|---|---|';
@@ -163,14 +169,14 @@ const ALL = Object.keys(CLIENT_FAILURE_TITLES) as ClientFailureKind[];
 test('the manual lists the catalog', async () => {
   const frameworks = CLIENT_FRAMEWORKS.map((framework) => {
     const own = ALL.filter(
-      (one) => framework.settingsByFailure[one] || framework.tested?.fixedFailures.includes(one),
+      (one) => framework.settingsByFailure[one] || framework.tested?.failuresWithTestedCode.includes(one),
     );
     const library =
-      framework.client ?? CLIENT_LIBRARIES.find(({ title }) => framework.libNamePattern.test(title));
+      framework.clientLibrary ?? CLIENT_LIBRARIES.find(({ title }) => framework.libNamePattern.test(title));
     return section(framework, own, { framework, library, lookalikeFrameworks: [] });
   });
   const clients = CLIENT_LIBRARIES.map((library) =>
-    section(library, library.tested?.fixedFailures ?? ALL, {
+    section(library, library.tested?.failuresWithTestedCode ?? ALL, {
       library,
       framework: undefined,
       lookalikeFrameworks: [],

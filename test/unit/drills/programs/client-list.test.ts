@@ -27,15 +27,15 @@ test('CLIENT LIST is parsed into each client’s name, library, kind and last co
     user: 'default',
     host: '127.0.0.1',
     kind: 'normal',
-    blocked: false,
-    closing: false,
+    isBlocked: false,
+    isClosing: false,
     command: 'client|list',
     ageSeconds: 12,
     idleSeconds: 3,
-    commands: 6,
+    commandCount: 6,
   });
   expect(subscriber).toMatchObject({ kind: 'subscriber', host: '[::1]', library: 'redis-py', user: 'app' });
-  expect(jobs).toMatchObject({ blocked: true, library: '', commands: undefined });
+  expect(jobs).toMatchObject({ isBlocked: true, library: '', commandCount: undefined });
   expect(master?.kind).toBe('master');
 });
 
@@ -61,8 +61,8 @@ describe('INFO', () => {
       '# Commandstats\r\ncmdstat_set:calls=5,usec=53,usec_per_call=53.00,rejected_calls=10,failed_calls=0\r\ncmdstat_client|list:calls=3,usec=9,usec_per_call=3.00,rejected_calls=0,failed_calls=1\r\n',
     );
     expect([...parseCommandCounts(info)]).toEqual([
-      ['set', { done: 5, refused: 10 }],
-      ['client|list', { done: 2, refused: 1 }],
+      ['set', { executed: 5, refusedOrFailed: 10 }],
+      ['client|list', { executed: 2, refusedOrFailed: 1 }],
     ]);
   });
   test('errorstats: only the servers’ own error codes are kept, since scripts can use any', () => {

@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { NodeAnswer } from '../../../../src/core/model/snapshot';
+import type { PollResult } from '../../../../src/core/model/snapshot';
 import { ConnectionTrafficRecorder } from '../../../../src/drills/programs/forwarded/connection-log';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
 import { MasterChangeTracker } from '../../../../src/drills/programs/forwarding';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
-const SILENT: NodeAnswer = { kind: 'notRunning', since: 0 };
+const SILENT: PollResult = { kind: 'notRunning', since: 0 };
 
 /** A master of a cluster. The helper numbers epochs in the order of the owners. */
-function owner(slots: SlotRange, epoch: number): NodeAnswer {
+function owner(slots: SlotRange, epoch: number): PollResult {
   const others = Array.from({ length: epoch }, (_, i) => [`other${i}`, []]);
   return master(1, [], view('me', { ...Object.fromEntries(others), me: [slots] }));
 }
 
 /** @returns after each round of answers, the nodes that clients should no longer use */
-function outdatedAfter(...rounds: readonly NodeAnswer[][]): string[][] {
+function outdatedAfter(...rounds: readonly PollResult[][]): string[][] {
   const log = new TrafficLog('n0', new Set());
   const follower = new MasterChangeTracker(log);
   for (const node of ['n0', 'n1'])

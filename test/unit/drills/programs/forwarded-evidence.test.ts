@@ -97,7 +97,7 @@ test.each(['stopped', 'silent'])('a consumer that was unblocked once is %s, not 
   const client = connect();
   client.send('blpop jobs', 29_000);
   fail();
-  client.answer(31_000, { code: 'UNBLOCKED' });
+  client.answer(31_000, { errorCode: 'UNBLOCKED' });
   if (ending === 'silent') client.send('blpop jobs', 31_200);
   takeOver();
   expect(verdict()).toMatchObject({ verdict: 'failed', ending });
@@ -136,7 +136,7 @@ test.each(['prices', 'other'])(
       name: 'client',
       clientName,
       key: undefined,
-      blocks: false,
+      isBlocking: false,
       library: undefined,
       sentAt: 36_000,
     });
@@ -176,7 +176,7 @@ test.each([
   fail();
   takeOver();
   const client = connect();
-  client.call('evalsha', 36_000, { code: 'NOSCRIPT' });
+  client.call('evalsha', 36_000, { errorCode: 'NOSCRIPT' });
   client.goOn(next, 36_001);
   expect(verdict()).toMatchObject({
     verdict: expected,
@@ -252,8 +252,8 @@ describe('after a planned failover, on the old master', () => {
     const consumer = all.connect();
     consumer.send('blpop jobs', 29_000);
     handOver(all);
-    consumer.answer(37_000, { code: 'UNBLOCKED' });
-    consumer.call('blpop jobs', 37_001, { code: 'READONLY' });
+    consumer.answer(37_000, { errorCode: 'UNBLOCKED' });
+    consumer.call('blpop jobs', 37_001, { errorCode: 'READONLY' });
     consumer.send('blpop jobs', 37_002);
     expect(programsBehind(all.log, 37_002)).toHaveLength(1);
     expect(all.verdict()).toMatchObject({ verdict: 'failed', ending: 'refused' });

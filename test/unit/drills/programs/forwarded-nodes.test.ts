@@ -5,8 +5,8 @@ describe('in a cluster', () => {
   /** The key `b` is on the master that fails, and `a` on `other`. */
   function cluster() {
     const all = scene();
-    all.log.commandClassifier.assignSlots([[0, 8191]]);
-    all.log.commandClassifier.assignSlots([[8192, 16_383]]);
+    all.log.commandClassifier.registerShardSlots([[0, 8191]]);
+    all.log.commandClassifier.registerShardSlots([[8192, 16_383]]);
     return all;
   }
 
@@ -26,8 +26,8 @@ describe('in a cluster', () => {
     const { connect, fail, takeOver, verdict } = cluster();
     const transact = (client: ReturnType<typeof connect>, at: number, code?: string): void => {
       client.call('multi', at);
-      client.call('incr b', at, code ? { code } : { kind: 'queued' });
-      client.call('exec', at, code ? { code: 'EXECABORT' } : {});
+      client.call('incr b', at, code ? { errorCode: code } : { kind: 'queued' });
+      client.call('exec', at, code ? { errorCode: 'EXECABORT' } : {});
     };
     const old = connect();
     for (const at of [29_500, 29_750, FAULT]) transact(old, at);
@@ -44,8 +44,8 @@ describe('in a cluster', () => {
     const consumer = connect('other');
     consumer.send('blpop a', 29_000);
     fail();
-    consumer.answer(31_000, { code: 'CLUSTERDOWN' });
-    for (const at of [32_000, 33_000, 34_000]) consumer.call('blpop a', at, { code: 'CLUSTERDOWN' });
+    consumer.answer(31_000, { errorCode: 'CLUSTERDOWN' });
+    for (const at of [32_000, 33_000, 34_000]) consumer.call('blpop a', at, { errorCode: 'CLUSTERDOWN' });
     takeOver();
     consumer.send('blpop a', TAKEOVER);
     expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 4000 });
@@ -94,7 +94,8 @@ test('a handshake that hangs counts as waiting, but only until the program works
   for (const client of [abandoned, hanging]) client.send('hello', 30_250);
   abandoned.onClientEnd(31_250);
   takeOver();
-  const stuck = (): number => programsBehind(log, 36_000).flatMap(({ waits }) => waits).length;
+  const stuck = (): number =>
+    programsBehind(log, 36_000).flatMap(({ waitingCommands: waits }) => waits).length;
   expect(stuck()).toBe(1);
   connect().goOn('incr visits', 35_250);
   expect(stuck()).toBe(0);

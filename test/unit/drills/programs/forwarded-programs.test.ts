@@ -22,7 +22,7 @@ function drill(node: string) {
     victim: { name: 'old' },
     holdMs: HOLD_MS,
     fault: 'kill',
-    rescue: { kind: 'failover' },
+    expectedRecovery: { kind: 'failover' },
   } as ObservedFaultPlan;
   const watch = new DrillProgramWatcher(
     new ForwardedProgramsObserver(log, 'forwarder', plan, async () => undefined),
@@ -97,5 +97,5 @@ test('the fault waits for regular work that is late, and then expects it back', 
   await watch.waitUntilWorking(NEVER_ABORTED);
   await watch.beforeFault();
   expect(log.programs[0]?.workloads.get('write')?.mustResumeAfterFault).toBe(true);
-  expect(log.hasOverdueWork(FAULT + 20_000)).toBe(false);
+  expect(log.hasOverdueWorkload(FAULT + 20_000)).toBe(false);
 });

@@ -3,7 +3,7 @@ import {
   endFaultForPrograms,
   evidenceFromForwardedTraffic,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
-import { excuseWorkTakenOverByPeers } from '../../../../src/drills/programs/handovers';
+import { excuseWorkloadsTakenOver } from '../../../../src/drills/programs/handovers';
 import { judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { AFTER, BEFORE, connect, END, every, FAULT, newTrafficLog, TAKEOVER } from './scenario';
@@ -31,8 +31,8 @@ test.each([
     work('a', AFTER, first);
     work('b', AFTER, second);
     endFaultForPrograms(log, END, true);
-    const programs = excuseWorkTakenOverByPeers(evidenceFromForwardedTraffic(log, 'forwarder', END));
-    expect(programs.map((one) => programVerdict(judgeProgram(one, { at: FAULT, until: END })))).toEqual([
+    const programs = excuseWorkloadsTakenOver(evidenceFromForwardedTraffic(log, 'forwarder', END));
+    expect(programs.map((one) => programVerdict(judgeProgram(one, { faultAt: FAULT, until: END })))).toEqual([
       verdict,
       'survived',
     ]);

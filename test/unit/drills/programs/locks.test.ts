@@ -34,10 +34,10 @@ function judged(
   { log, verdict }: ReturnType<typeof scene>,
   observed: KeyTypeAndTtl = { type: 'string', expiresInMs: 540_000 },
 ) {
-  for (const lock of log.locks.watchedLocks) lock.keyState = observed;
+  for (const lock of log.lockDetector.watchedLocks) lock.keyState = observed;
   const impact = verdict();
   if (!impact) throw new Error('no program was seen');
-  const advice = adviceForProgram(impact, 'sentinel').map(({ what }) => render(what));
+  const advice = adviceForProgram(impact, 'sentinel').map(({ message: what }) => render(what));
   return { ...impact, advice, headline: render(summarizePrograms([impact])) };
 }
 

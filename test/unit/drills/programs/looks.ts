@@ -1,11 +1,11 @@
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { ClientListEntry, CommandCount } from '../../../../src/core/model/parse/client-list';
 import { type JudgedPeriod, judgeProgram } from '../../../../src/drills/programs/judge';
 import { compareImpactsWorstFirst } from '../../../../src/drills/programs/program-impact';
 import { SampledProgramLog } from '../../../../src/drills/programs/sampled/program-log';
 import { evidenceFromSamples } from '../../../../src/drills/programs/sampled/sampled-evidence';
 import type { ObservationPeriod } from '../../../../src/drills/programs/sampled/sampled-workloads';
-import type { DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
+import type { DroppedWrites } from '../../../../src/drills/programs/workloads/dropped-writes';
 
 export const AT = 1_000_000;
 
@@ -16,12 +16,12 @@ export const client = (changes: Partial<ClientListEntry>): ClientListEntry => ({
   user: 'default',
   host: '10.0.0.9',
   kind: 'normal',
-  blocked: false,
-  closing: false,
+  isBlocked: false,
+  isClosing: false,
   command: 'set',
   ageSeconds: 100,
   idleSeconds: 0,
-  commands: 0,
+  commandCount: 0,
   ...changes,
 });
 
@@ -57,8 +57,11 @@ export function observe(
         isMaster: moment.isMaster ?? !clients.some(({ kind }) => kind === 'master'),
         replicationId: 'same',
         clients,
-        commands: new Map([['set', { done, refused }], ...Object.entries(others)]),
-        refusals: new Map([
+        commandStats: new Map([
+          ['set', { executed: done, refusedOrFailed: refused }],
+          ...Object.entries(others),
+        ]),
+        refusalCountByCode: new Map([
           [code, refused],
           ['NOSCRIPT', noScript?.times ?? 0],
         ]),
@@ -76,8 +79,8 @@ export function impactsOf(
     dropped = [],
     ...more
   }: Partial<ObservationPeriod & JudgedPeriod> & { readonly dropped?: readonly DroppedWrites[] } = {},
-): ProgramImpact[] {
-  const period = { at: AT, until: AT + 10_000, shardOf: (node: string) => shards[node] ?? 0, ...more };
+): ClientProgramImpact[] {
+  const period = { faultAt: AT, until: AT + 10_000, shardOf: (node: string) => shards[node] ?? 0, ...more };
   return evidenceFromSamples(log, dropped, period)
     .map((program) => judgeProgram(program, period))
     .sort(compareImpactsWorstFirst);

@@ -3,7 +3,7 @@ import { type ClientListEntry, parseClientList } from '../../../../src/core/mode
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import type { SampledProgramLog } from '../../../../src/drills/programs/sampled/program-log';
-import type { DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
+import type { DroppedWrites } from '../../../../src/drills/programs/workloads/dropped-writes';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 type Listed = Partial<ClientListEntry>;
@@ -13,7 +13,9 @@ const NODE: Listed = { library: 'ioredis 6.0.0' };
 const PYTHON: Listed = { library: 'redis-py 8.1.0' };
 
 const working = (name: string, clients: readonly Listed[], ms: number): Moment => ({
-  clients: clients.map((one, i) => client({ ...one, id: `${i} ${one.library}`, name, commands: sent(ms) })),
+  clients: clients.map((one, i) =>
+    client({ ...one, id: `${i} ${one.library}`, name, commandCount: sent(ms) }),
+  ),
   sets: [sent(ms), 0],
 });
 
@@ -87,7 +89,7 @@ test('a program that cannot be told from another is not advised to change', () =
 test('writes that the old server dropped count for the program on the new one', () => {
   const program = { name: 'api', library: '', user: 'default', host: '10.0.0.9' };
   const dropped: DroppedWrites[] = [
-    { program, node: 'a', at: AT + 1000, writes: 3, acknowledgment: 'received' },
+    { program, node: 'a', firstWriteAt: AT + 1000, writeCount: 3, acknowledgment: 'received' },
   ];
   expect(impactsOf(handOver('api', [OLD], [NODE]), {}, { dropped })).toMatchObject([
     { library: 'ioredis 6.0.0', connections: 1, lostWrites: 3 },

@@ -36,7 +36,9 @@ describe('a command that is left on the old master, while its work goes on elsew
     const all = frozen();
     all.fresh.play(every(100, [TAKEOVER, UNDONE], 'INCR a'));
     // Its timeout may only be long.
-    expect(evidenceFromForwardedTraffic(all.log, 'forwarder', UNDONE)).toMatchObject([{ isMoving: true }]);
+    expect(evidenceFromForwardedTraffic(all.log, 'forwarder', UNDONE)).toMatchObject([
+      { mayBeReconnecting: true },
+    ]);
     endFaultForPrograms(all.log, UNDONE, true);
     all.old.answer(':1', UNDONE);
     afterwards(all);

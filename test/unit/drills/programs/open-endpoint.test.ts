@@ -44,16 +44,20 @@ test('Open Endpoint offers a URL and code for an address that follows the master
     setViewing() {},
     credentials: { loginOf: async () => undefined } as never,
     connect: async () => ({}) as Engine,
-    query: async () => before,
+    queryNodesOrThrow: async () => before,
     queryNodes: async () => before,
     connectionTo: async () => ({ run: async () => [] }) as unknown as NodeConnection,
-    targetTo: (id) => ({ key: id, name: id, published: { host: '127.0.0.1', port: ports.get(id) ?? 0 } }),
+    targetTo: (id) => ({
+      routesKey: id,
+      name: id,
+      publishedAddress: { host: '127.0.0.1', port: ports.get(id) ?? 0 },
+    }),
   });
   const context: CommandContext = {
     monitor,
     log: silentLog,
-    sessions: { watchedAddressSessionOf: () => undefined },
-    forEngineHosting: () => context,
+    engineSessions: { watchedAddressSessionOf: () => undefined },
+    contextForEngineOf: () => context,
   } as unknown as CommandContext;
   await openEndpointCommand(context, ['t']);
   notices.at(-1)?.press('Copy URL');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { GENERATED_CLIENT_NAME } from '../../../../src/core/model/client-environment';
 import { buildConnectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { withProgramRunState } from '../../../../src/drills/drill/with-programs/program-run';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
@@ -10,7 +10,7 @@ import {
   adviceForProgram as allAdviceFor,
 } from '../../../../src/drills/programs/advice/program-advice';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
-import { formatCommandPattern } from '../../../../src/drills/programs/work/pattern-trackers';
+import { formatCommandPattern } from '../../../../src/drills/programs/workloads/pattern-trackers';
 import { CONNECTION_CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { IOREDIS_RECONNECT_CODE } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 import {
@@ -22,15 +22,15 @@ import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 /** unknown-framework.test.ts has the rest. */
 const adviceFor: typeof allAdviceFor = (...given) =>
-  allAdviceFor(...given).filter(({ code }) => !code.some(({ line }) => isIndirect(line)));
+  allAdviceFor(...given).filter(({ snippets: code }) => !code.some(({ line }) => isIndirect(line)));
 
-const hanging = (seen: Partial<ProgramImpact>): ProgramImpact => ({
+const hanging = (seen: Partial<ClientProgramImpact>): ClientProgramImpact => ({
   ...{ name: 'api', library: '', user: '', host: '127.0.0.1', connections: 1, perSecond: undefined },
   ...{ outcome: 'gone', ending: 'silent', node: 'a', silentMs: 9000, fromMs: 0, refusals: [] },
   ...seen,
 });
 
-test.each<[Partial<ProgramImpact>, string?]>([
+test.each<[Partial<ClientProgramImpact>, string?]>([
   [{}],
   [{ library: 'predis', name: 'php worker.php' }],
   [{ library: 'GlidePy' }],
@@ -56,7 +56,9 @@ test.each<[Partial<ProgramImpact>, string?]>([
   [{ library: 'GlideJS' }, 'GLIDE'],
 ])('behind an endpoint, %j gets code for %s', (seen, library) => {
   const advice = adviceFor(hanging({ ...seen, via: 'endpoint' }), 'sentinel');
-  expect(advice.map(({ code }) => code.map((one) => one.library))).toEqual([library ? [library] : []]);
+  expect(advice.map(({ snippets: code }) => code.map((one) => one.library))).toEqual([
+    library ? [library] : [],
+  ]);
 });
 
 test.each([
@@ -70,8 +72,10 @@ test.each([
       { work: 'BZPOPMIN bull:mail:marker', kind: 'blocking', on: 'oldMaster', blockMs },
     ] as const;
     const advice = adviceFor(hanging({ library: 'ioredis', via: 'endpoint', waited }), 'sentinel');
-    expect(advice.flatMap(({ code }) => code.map(({ line }) => line))).toEqual([`socketTimeout: ${timeout}`]);
-    expect(advice.map(({ what }) => render(what)).join()).not.toContain('Let it wait');
+    expect(advice.flatMap(({ snippets: code }) => code.map(({ line }) => line))).toEqual([
+      `socketTimeout: ${timeout}`,
+    ]);
+    expect(advice.map(({ message: what }) => render(what)).join()).not.toContain('Let it wait');
   },
 );
 
@@ -90,9 +94,9 @@ test.each([
       work: ['GET :*:page', 'INCR visits'],
       waited,
     });
-    expect(adviceFor(program, 'sentinel').flatMap(({ code }) => code.map((one) => one.library))).toEqual(
-      libraries,
-    );
+    expect(
+      adviceFor(program, 'sentinel').flatMap(({ snippets: code }) => code.map((one) => one.library)),
+    ).toEqual(libraries);
   },
 );
 
@@ -102,7 +106,7 @@ test('a program that was started for a drill, and sent too little, is told what 
   const idle = hanging({ ...QUIET, outcome: 'idle' });
   expect(adviceFor(idle, 'sentinel')).toEqual([]);
   const [advice] = adviceFor(withProgramRunState(idle, { command: 'node' }), 'sentinel');
-  expect(advice && render(advice.what)).toContain('Give it work more often');
+  expect(advice && render(advice.message)).toContain('Give it work more often');
 });
 
 test('a pass names the work that did not run again', () => {
@@ -114,13 +118,13 @@ test('a pass names the work that did not run again', () => {
 
 test.each(['', 'redis-client'])('a Sentinel client with the library “%s” gets general advice', (library) => {
   const [advice] = adviceFor(hanging({ library }), 'sentinel');
-  expect(advice?.code).toEqual([]);
-  expect(advice && render(advice.what)).toContain('Set a timeout for replies');
+  expect(advice?.snippets).toEqual([]);
+  expect(advice && render(advice.message)).toContain('Set a timeout for replies');
 });
 
 const EXPIRY = formatCommandPattern({ name: 'subscribe', key: '__keyevent@0__:expired' });
 
-test.each<[Partial<ProgramImpact>, string]>([
+test.each<[Partial<ClientProgramImpact>, string]>([
   [
     {
       ending: 'stopped',
@@ -145,7 +149,7 @@ test.each<[Partial<ProgramImpact>, string]>([
   [{ name: 'celery' }, 'even with socket_timeout'],
 ])('the advice for %j has the words “%s”', (seen, words) => {
   const [advice] = adviceFor(hanging({ ...seen, via: 'endpoint' }), 'sentinel');
-  expect(advice && render(advice.what)).toContain(words);
+  expect(advice && render(advice.message)).toContain(words);
 });
 
 test.each(['sentinel', 'cluster', 'endpoint'] as const)(
@@ -157,7 +161,7 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
       way === 'endpoint' ? connectionThroughEndpoint(direct, { host: '127.0.0.1', port: 4000 }) : direct;
     const pairs = CLIENT_LIBRARIES.flatMap((library) =>
       CONNECTION_CODE_GENERATORS.filter(({ name }) => name.startsWith(`${library.title} (`)).map(
-        ({ code }) => ({
+        ({ generateCode: code }) => ({
           library,
           code,
         }),
@@ -166,7 +170,7 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
     expect(pairs).toHaveLength(8);
     for (const { library, code } of pairs) {
       const written = code(info);
-      const { endpoint, blocking, defaultTimeoutOption } = library;
+      const { endpointReconnectCode: endpoint, blockingCommands: blocking, defaultTimeoutOption } = library;
       // Jedis needs a timeout only for blocking commands.
       const timeout =
         (defaultTimeoutOption && blocking?.timeout?.(1)) ||
@@ -188,7 +192,7 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
   },
 );
 
-test.each<[Partial<ProgramImpact>, unknown[]]>([
+test.each<[Partial<ClientProgramImpact>, unknown[]]>([
   [
     { library: 'redis-py', work: ['SUBSCRIBE news'] },
     ['socket_timeout=2', expect.stringContaining('pubsub.ping()')],
@@ -201,10 +205,12 @@ test.each<[Partial<ProgramImpact>, unknown[]]>([
   ],
 ])('a hanging subscriber, %j, is advised %j', (seen, expected) => {
   const advice = adviceFor(hanging(seen), 'sentinel');
-  expect(advice.map(({ what, code }) => code[0]?.line ?? /PING/.exec(render(what))?.[0])).toEqual(expected);
+  expect(
+    advice.map(({ message: what, snippets: code }) => code[0]?.line ?? /PING/.exec(render(what))?.[0]),
+  ).toEqual(expected);
 });
 
-test.each<[Partial<ProgramImpact>, unknown[]]>([
+test.each<[Partial<ClientProgramImpact>, unknown[]]>([
   [{}, [NODE_REDIS_CLUSTER_WATCHDOG_CODE]],
   [{ stuckSubscriptions: 'only' }, [NODE_REDIS_CLUSTER_WATCHDOG_CODE]],
   [{ via: 'endpoint' }, [expect.stringContaining('pingInterval'), nodeRedisPingWatchdogCode(0)]],
@@ -214,8 +220,8 @@ test.each<[Partial<ProgramImpact>, unknown[]]>([
   ],
 ])('node-redis with %j in a cluster gets a watchdog, which is not called an option', (seen, expected) => {
   const advice = adviceFor(hanging({ library: 'node-redis', ...seen }), 'cluster');
-  expect(advice.map(({ code }) => code[0]?.line)).toEqual(expected);
-  expect(advice.map(({ what }) => render(what)).at(-1)).toContain('between creating and connecting');
+  expect(advice.map(({ snippets: code }) => code[0]?.line)).toEqual(expected);
+  expect(advice.map(({ message: what }) => render(what)).at(-1)).toContain('between creating and connecting');
 });
 
 test.each(['endpoint', 'forwarder', undefined] as const)(
@@ -227,7 +233,7 @@ test.each(['endpoint', 'forwarder', undefined] as const)(
         exitCode,
       });
       return adviceFor(program, 'sentinel')
-        .map(({ what }) => render(what))
+        .map(({ message: what }) => render(what))
         .join();
     };
     expect(said(undefined)).toContain('npm start is still running');
@@ -238,12 +244,12 @@ test.each(['endpoint', 'forwarder', undefined] as const)(
 
 test('the code for ioredis says where a BullMQ program gets its client', () => {
   const [options, listener] = adviceFor(hanging({ name: 'bull:b3JkZXJz' }), 'sentinel');
-  expect(listener?.code[0]?.line).toBe(IOREDIS_RECONNECT_CODE);
-  expect(options && render(options.what)).toContain('as “connection”, with maxRetriesPerRequest: null');
+  expect(listener?.snippets[0]?.line).toBe(IOREDIS_RECONNECT_CODE);
+  expect(options && render(options.message)).toContain('as “connection”, with maxRetriesPerRequest: null');
 });
 
-const linesFor = (seen: Partial<ProgramImpact>): string[] =>
-  adviceFor(hanging({ via: 'endpoint', ...seen }), 'sentinel').flatMap(({ code }) =>
+const linesFor = (seen: Partial<ClientProgramImpact>): string[] =>
+  adviceFor(hanging({ via: 'endpoint', ...seen }), 'sentinel').flatMap(({ snippets: code }) =>
     code.map(({ line }) => line),
   );
 
@@ -260,7 +266,7 @@ test('a timeout is not for a client that waits without a limit', () => {
     hanging({ via: 'endpoint', library: 'ioredis', waited: [STUCK], clients }),
     'sentinel',
   );
-  expect(advice.map(({ brief }) => brief && render(brief)).join()).toContain(
+  expect(advice.map(({ shortMessage: brief }) => brief && render(brief)).join()).toContain(
     'Do not give it to the client that sends BRPOP jobs',
   );
 });
@@ -277,7 +283,7 @@ test.each([
   expect(linesFor({ ...seen, waited: [{ ...STUCK, library }] })).toEqual(lines);
 });
 
-test.each<[Partial<ProgramImpact>, string]>([
+test.each<[Partial<ClientProgramImpact>, string]>([
   [
     { library: 'redis-py', work: ['GET :*:page'], via: 'forwarder' },
     'No setting of Django is known to cure this.',
@@ -288,8 +294,8 @@ test.each<[Partial<ProgramImpact>, string]>([
   ],
 ])('%j is told that no cure is known', (seen, words) => {
   const advice = adviceFor(hanging(seen), 'sentinel');
-  expect(advice.flatMap(({ code }) => code)).toEqual([]);
-  expect(advice.map(({ brief }) => brief && render(brief)).join()).toContain(words);
+  expect(advice.flatMap(({ snippets: code }) => code)).toEqual([]);
+  expect(advice.map(({ shortMessage: brief }) => brief && render(brief)).join()).toContain(words);
 });
 
 test('a pass says that the messages of an interrupted subscriber are not counted', () => {
@@ -302,7 +308,7 @@ test('code that two programs need is given once', () => {
     ['api', 'jobs'].map((name) => hanging({ name, library: 'ioredis' })),
     'cluster',
   );
-  expect(advice.map(({ what, code }) => code[0]?.line ?? render(what))).toEqual([
+  expect(advice.map(({ message: what, snippets: code }) => code[0]?.line ?? render(what))).toEqual([
     'slotsRefreshInterval: 2000',
     'jobs: it needs the same change.',
   ]);
@@ -310,7 +316,7 @@ test('code that two programs need is given once', () => {
 
 test('a program that was started with --spring gets no code for plain Lettuce', () => {
   const advice = adviceFor(hanging({ library: 'Lettuce 6.6.0', builtWith: 'Spring Boot' }), 'sentinel');
-  expect(advice.flatMap(({ code }) => code.map(({ library }) => library))).toEqual(['Spring Boot']);
+  expect(advice.flatMap(({ snippets: code }) => code.map(({ library }) => library))).toEqual(['Spring Boot']);
 });
 
 test.each([
@@ -319,14 +325,14 @@ test.each([
 ])('Spring Boot gets a bean for %s, and is told of key events: %s', (work, isTold) => {
   const waited = [{ work, kind: 'subscription', on: 'oldMaster' }] as const;
   const seen = { library: 'Lettuce', builtWith: 'Spring Boot', work: [work], waited };
-  const words = adviceFor(hanging(seen), 'sentinel').map(({ brief }) => brief && render(brief));
+  const words = adviceFor(hanging(seen), 'sentinel').map(({ shortMessage: brief }) => brief && render(brief));
   expect(linesFor(seen)).toEqual([expect.stringContaining('redisSubscriptionWatchdog')]);
   expect(words.join().includes('notify-keyspace-events')).toBe(isTold);
 });
 
 const briefFor = (seen: Parameters<typeof hanging>[0]) =>
   adviceFor(hanging(seen), 'sentinel')
-    .map(({ brief }) => brief && render(brief))
+    .map(({ shortMessage: brief }) => brief && render(brief))
     .join(' ');
 
 test('a Lettuce program that may be Spring Boot is told what the bean does not cure', () => {

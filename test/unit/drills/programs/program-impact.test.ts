@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { isProgramClient, TOPOLOGY_LAB_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
@@ -11,17 +11,20 @@ import { client, impactsOf, observe, sent } from './looks';
 describe('a program whose master is replaced', () => {
   test('was silent until the other node served it', () => {
     const log = observe({
-      a: (ms) => (ms < 0 ? { clients: [client({ commands: sent(ms) })], sets: [sent(ms), 0] } : undefined),
+      a: (ms) =>
+        ms < 0 ? { clients: [client({ commandCount: sent(ms) })], sets: [sent(ms), 0] } : undefined,
       b: (ms) =>
         ms < 4000
           ? { clients: [] }
-          : { clients: [client({ id: '2', commands: sent(ms, 4000) })], sets: [sent(ms, 4000), 0] },
+          : { clients: [client({ id: '2', commandCount: sent(ms, 4000) })], sets: [sent(ms, 4000), 0] },
     });
     const [api, ...more] = impactsOf(log);
     expect(more).toEqual([]);
     expect(api).toMatchObject({ outcome: 'back', node: 'b', silentMs: 4375, fromMs: -250 });
     expect(
-      programImpactRow(api as ProgramImpact).map((cell) => (typeof cell === 'string' ? cell : render(cell))),
+      programImpactRow(api as ClientProgramImpact).map((cell) =>
+        typeof cell === 'string' ? cell : render(cell),
+      ),
     ).toEqual([
       'api',
       '1 · ioredis 6.0.0 · from 10.0.0.9',
@@ -32,7 +35,7 @@ describe('a program whose master is replaced', () => {
       '',
       '',
     ]);
-    expect(render(summarizePrograms([api as ProgramImpact]))).toBe(
+    expect(render(summarizePrograms([api as ClientProgramImpact]))).toBe(
       'api came back after 4.4 s and lost no writes.',
     );
   });
@@ -41,10 +44,10 @@ describe('a program whose master is replaced', () => {
     ['client|setname', 'api', 1],
     ['NULL', '', 0],
   ])('is one program, also if a look finds a new connection after %s', (command, name, commands) => {
-    const introduction = { id: '2', library: '', command, name, ageSeconds: 0, commands };
+    const introduction = { id: '2', library: '', command, name, ageSeconds: 0, commandCount: commands };
     const log = observe({
       a: (ms) => ({
-        clients: [client({ commands: sent(ms) }), ...(ms === 1000 ? [client(introduction)] : [])],
+        clients: [client({ commandCount: sent(ms) }), ...(ms === 1000 ? [client(introduction)] : [])],
         sets: [sent(ms), 0],
       }),
     });
@@ -57,7 +60,7 @@ describe('a program whose master is replaced', () => {
   ])('goes on writing to the old one, which refuses that; the server %s', (_, counts) => {
     const log = observe({
       a: (ms) => {
-        const commands = counts ? { commands: sent(Math.min(ms, 0)) } : { commands: undefined };
+        const commands = counts ? { commandCount: sent(Math.min(ms, 0)) } : { commandCount: undefined };
         const link = client({ id: '9', kind: 'master', name: '', command: 'set' });
         // A replica executes the writes of its master.
         return {
@@ -71,11 +74,11 @@ describe('a program whose master is replaced', () => {
     expect(api).toMatchObject({ outcome: 'gone', ending: 'refused', node: 'a' });
     expect(api?.refusals).toEqual([{ node: 'a', code: 'READONLY', times: 100 }]);
     expect(api?.perSecond).toEqual(counts ? expect.closeTo(10, 0) : undefined);
-    const [advice] = adviceForPrograms([api as ProgramImpact], 'sentinel');
-    expect(advice && render(advice.what)).toBe(
+    const [advice] = adviceForPrograms([api as ClientProgramImpact], 'sentinel');
+    expect(advice && render(advice.message)).toBe(
       'api: it uses the fixed address of the old master. Let it ask the sentinels for the master. Close the client with disconnect(): quit() leaves its connections to the sentinels open. This is for ioredis itself: a library that creates the client may ignore or reject it. If it takes a ready-made client, pass it your own.',
     );
-    expect(advice?.code).toEqual([
+    expect(advice?.snippets).toEqual([
       { library: 'ioredis', line: expect.stringContaining('new Redis({ sentinels,') },
     ]);
   });
@@ -84,8 +87,13 @@ describe('a program whose master is replaced', () => {
     const log = observe({
       a: (ms) => ({
         clients: [
-          ...(ms < 0 ? [client({ name: 'ended', commands: sent(ms) })] : []),
-          client({ id: '2', name: 'waits', commands: sent(Math.min(ms, 0)), idleSeconds: ms > 1000 ? 5 : 0 }),
+          ...(ms < 0 ? [client({ name: 'ended', commandCount: sent(ms) })] : []),
+          client({
+            id: '2',
+            name: 'waits',
+            commandCount: sent(Math.min(ms, 0)),
+            idleSeconds: ms > 1000 ? 5 : 0,
+          }),
         ],
         sets: [sent(Math.min(ms, 0)) * 2, 0],
       }),
@@ -105,7 +113,7 @@ test('commands that are sent just before a second ends are seen, although the se
     a: (ms) => {
       const count = Math.floor((ms + 3100) / 2000);
       const idleSeconds = Math.floor(ms / 1000) - Math.floor((count * 2000 - 3100) / 1000);
-      return { clients: [client({ commands: undefined, idleSeconds })], sets: [count, 0] };
+      return { clients: [client({ commandCount: undefined, idleSeconds })], sets: [count, 0] };
     },
   });
   expect(impactsOf(log)).toMatchObject([{ outcome: expect.stringMatching(/unaffected|back/) }]);
@@ -114,7 +122,9 @@ test('commands that are sent just before a second ends are seen, although the se
 test('a node that hangs for a while interrupts its programs, although it serves them afterwards', () => {
   const log = observe({
     a: (ms) =>
-      ms >= 0 && ms < 4000 ? undefined : { clients: [client({ commands: sent(ms) })], sets: [sent(ms), 0] },
+      ms >= 0 && ms < 4000
+        ? undefined
+        : { clients: [client({ commandCount: sent(ms) })], sets: [sent(ms), 0] },
   });
   expect(impactsOf(log)).toMatchObject([{ outcome: 'back', node: 'a', silentMs: 3950 }]);
 });
@@ -125,7 +135,7 @@ test('what a node executed just before it froze is not taken for a sign of life 
     a: (ms) => {
       if (ms >= 0 && ms < 4000) return undefined;
       const count = ms < 0 ? sent(ms) : 30;
-      return { clients: [client({ commands: count, idleSeconds: ms < 0 ? 0 : 4 })], sets: [count, 0] };
+      return { clients: [client({ commandCount: count, idleSeconds: ms < 0 ? 0 : 4 })], sets: [count, 0] };
     },
   });
   expect(impactsOf(log)).toMatchObject([{ outcome: 'gone', ending: 'silent', fromMs: -250 }]);
@@ -133,7 +143,7 @@ test('what a node executed just before it froze is not taken for a sign of life 
 
 test('a program of a cluster that loses one shard for good is gone, although the others serve it', () => {
   const serving = (ms: number) => ({
-    clients: [client({ commands: sent(ms) })],
+    clients: [client({ commandCount: sent(ms) })],
     sets: [sent(ms), 0] as const,
   });
   const log = observe({ a: (ms) => (ms < 0 ? serving(ms) : undefined), b: serving });
@@ -145,7 +155,9 @@ test('a program of a cluster that loses one shard for good is gone, although the
 test('a program that seldom sends anything is not reported as interrupted', () => {
   // One command every 4 s, as for the last 100 s.
   const count = (ms: number) => 25 + Math.floor((ms + 2000) / 4000);
-  const log = observe({ a: (ms) => ({ clients: [client({ commands: count(ms) })], sets: [count(ms), 0] }) });
+  const log = observe({
+    a: (ms) => ({ clients: [client({ commandCount: count(ms) })], sets: [count(ms), 0] }),
+  });
   expect(impactsOf(log)).toMatchObject([{ outcome: 'unaffected' }]);
 });
 
@@ -153,9 +165,9 @@ test('waiting for a job or for messages is work, checking a connection is not', 
   const log = observe({
     a: (ms) => ({
       clients: [
-        client({ id: '1', name: 'worker', command: 'bzpopmin', blocked: true }),
+        client({ id: '1', name: 'worker', command: 'bzpopmin', isBlocked: true }),
         client({ id: '2', name: 'listener', command: 'subscribe', kind: 'subscriber' }),
-        client({ id: '3', name: 'pool', command: 'ping', commands: sent(ms) }),
+        client({ id: '3', name: 'pool', command: 'ping', commandCount: sent(ms) }),
       ],
     }),
   });
@@ -193,7 +205,7 @@ test('a worker of BullMQ is named after its queue', () => {
 
 test('a stored impact is recognized, anything else is not', () => {
   const [api] = impactsOf(
-    observe({ a: (ms) => ({ clients: [client({ commands: sent(ms) })], sets: [sent(ms), 0] }) }),
+    observe({ a: (ms) => ({ clients: [client({ commandCount: sent(ms) })], sets: [sent(ms), 0] }) }),
   );
   expect(isProgramImpact(JSON.parse(JSON.stringify(api)))).toBe(true);
   for (const wrong of [
@@ -211,7 +223,10 @@ test('a program is not idle just because a new second began before the first loo
     a: (ms) =>
       ms < 0
         ? undefined
-        : { clients: [client({ commands: sent(ms), idleSeconds: ms === 0 ? 1 : 0 })], sets: [sent(ms), 0] },
+        : {
+            clients: [client({ commandCount: sent(ms), idleSeconds: ms === 0 ? 1 : 0 })],
+            sets: [sent(ms), 0],
+          },
   });
   expect(impactsOf(log)).toMatchObject([{ outcome: 'unaffected' }]);
 });
@@ -224,8 +239,8 @@ test('a connection of ours that has only sent its first PING is not a program', 
 
 test('a shard that a program used only at its start is not expected to be used again', () => {
   const log = observe({
-    a: (ms) => ({ clients: [client({ commands: sent(ms) })], sets: [sent(ms), 0] }),
-    b: (ms) => ({ clients: [client({ commands: 5, ageSeconds: 1, idleSeconds: sent(ms) / 10 })] }),
+    a: (ms) => ({ clients: [client({ commandCount: sent(ms) })], sets: [sent(ms), 0] }),
+    b: (ms) => ({ clients: [client({ commandCount: 5, ageSeconds: 1, idleSeconds: sent(ms) / 10 })] }),
   });
   expect(impactsOf(log, { a: 0, b: 1 })).toMatchObject([{ outcome: 'unaffected' }]);
 });
@@ -233,7 +248,7 @@ test('a shard that a program used only at its start is not expected to be used a
 test('a program that has left before the event is not blamed', () => {
   const log = observe({
     a: (ms) => ({
-      clients: ms < -1000 ? [client({ commands: sent(ms), ageSeconds: 1 })] : [],
+      clients: ms < -1000 ? [client({ commandCount: sent(ms), ageSeconds: 1 })] : [],
       sets: [sent(ms), 0],
     }),
   });

@@ -2,11 +2,11 @@ import { setImmediate as answered } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { silentLog } from '../../../../src/core/model/log';
-import type { NodeAnswer } from '../../../../src/core/model/snapshot';
+import type { PollResult } from '../../../../src/core/model/snapshot';
 import { ConnectedProgramList } from '../../../../src/drills/programs/connected-programs';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
-const DOWN: NodeAnswer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
+const DOWN: PollResult = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
 
 /** One node, polled once a second, with a connection for each name. */
 function setUp(activity: readonly ActivityEntry[] = []) {
@@ -20,8 +20,8 @@ function setUp(activity: readonly ActivityEntry[] = []) {
     () => {},
     () => activity,
   );
-  const answerOf = (runId: string): NodeAnswer => {
-    const usual = master() as Extract<NodeAnswer, { kind: 'data' }>;
+  const answerOf = (runId: string): PollResult => {
+    const usual = master() as Extract<PollResult, { kind: 'data' }>;
     return { ...usual, server: { ...usual.server, runId, connectedClients: names.length } };
   };
   async function after(seconds: number, connected: readonly string[] | 'down', runId = 'first') {
@@ -33,7 +33,7 @@ function setUp(activity: readonly ActivityEntry[] = []) {
       await answered();
     }
     list.update(snapshot);
-    return list.current.map(({ name, connections, goneAt, hasQuit }) => [
+    return list.current.map(({ name, connectionCountByNode: connections, goneAt, hasQuit }) => [
       name,
       hasQuit ? 'quit' : (goneAt ?? connections),
     ]);
@@ -138,7 +138,7 @@ test('a sentinel whose login is rejected is no program, unlike a redis-cli in it
   list.update(snapshot);
   await answered();
   list.update(snapshot);
-  expect(list.current.map(({ host, connections }) => [host, connections.n0])).toEqual([
+  expect(list.current.map(({ host, connectionCountByNode: connections }) => [host, connections.n0])).toEqual([
     ['10.0.0.3', 1],
     ['10.0.0.9', 1],
   ]);

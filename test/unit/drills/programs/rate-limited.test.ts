@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { withRateLimitExcused } from '../../../../src/drills/drill/drill-program';
 import { endsRateLimited } from '../../../../src/drills/drill/with-programs/request-load';
@@ -7,7 +7,7 @@ import { adviceForProgram } from '../../../../src/drills/programs/advice/program
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
-const STOPPED: ProgramImpact = {
+const STOPPED: ClientProgramImpact = {
   name: 'shop',
   library: '',
   user: '',
@@ -31,7 +31,7 @@ test('work behind a rate limit is not judged, and gets no advice', () => {
   expect(adviceForProgram(program, 'sentinel')).toEqual([]);
 });
 
-test.for<Partial<ProgramImpact>>([
+test.for<Partial<ClientProgramImpact>>([
   { lostWrites: 3 },
   { hung: true },
   { hasExited: true },
@@ -49,7 +49,7 @@ test('only a limit that turns most of the last requests away counts', () => {
         sentAt: 250 * i,
         endedAt: 250 * i,
         error: undefined,
-        isLimited: isLimited(i),
+        isRateLimited: isLimited(i),
       })),
     );
   expect([ends((i) => i > 70), ends((i) => i < 70), ends((i) => i % 4 === 0)]).toEqual([true, false, false]);

@@ -5,16 +5,19 @@ import { withoutArguments } from '../../../../src/core/model/parse/monitor';
 import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
-import { MonitorParser } from '../../../../src/drills/programs/monitor-parser';
+import { MonitorFeedParser } from '../../../../src/drills/programs/monitor-parser';
 import { programIdentityOf } from '../../../../src/drills/programs/program-identity';
 import { programImpactRow, programVerdict } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { isProgramServedSteadily } from '../../../../src/drills/programs/sampled/sampled-evidence';
-import { DroppedWriteCounter, type DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
+import {
+  DroppedWriteCounter,
+  type DroppedWrites,
+} from '../../../../src/drills/programs/workloads/dropped-writes';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 const working = (ms: number, ...clients: Partial<ClientListEntry>[]): Moment => ({
-  clients: clients.map((one) => client({ commands: sent(ms), ...one })),
+  clients: clients.map((one) => client({ commandCount: sent(ms), ...one })),
   sets: [sent(ms), 0],
 });
 
@@ -36,7 +39,7 @@ describe('a master that continues after it was replaced', () => {
     const [api] = impactsOf(
       failover([{}], [{}], () => []),
       {},
-      { held },
+      { absentMasters: held },
     );
     expect(api).toMatchObject({ outcome: 'gone', hung: true, fromMs: -250 });
   });
@@ -45,7 +48,7 @@ describe('a master that continues after it was replaced', () => {
     const all = impactsOf(
       failover([{}], [], (ms) => (ms < 7000 ? [] : [{ id: '2' }])),
       {},
-      { held },
+      { absentMasters: held },
     );
     expect(all.map((one) => [one.outcome, programVerdict(one)])).toEqual([['back', 'failed']]);
     expect(render(summarizePrograms(all))).toMatch(/^api hung for 7\.\d s\.$/);
@@ -53,7 +56,9 @@ describe('a master that continues after it was replaced', () => {
 
   test('a program that moves right afterwards has hung too', () => {
     const log = failover([{}], [], (ms) => (ms < 5000 ? [] : [{ id: '2' }]));
-    expect(impactsOf(log, {}, { held: [{ node: 'a', until: AT + 4950 }] })).toMatchObject([{ hung: true }]);
+    expect(impactsOf(log, {}, { absentMasters: [{ node: 'a', until: AT + 4950 }] })).toMatchObject([
+      { hung: true },
+    ]);
   });
 
   test('a subscription that stays behind is not hidden by commands that work', () => {
@@ -61,7 +66,7 @@ describe('a master that continues after it was replaced', () => {
     const all = impactsOf(
       failover([{}, listener], [listener], () => [{ id: '2' }]),
       {},
-      { held },
+      { absentMasters: held },
     );
     expect(all).toMatchObject([{ outcome: 'gone', hung: true }]);
   });
@@ -78,8 +83,10 @@ describe('a master that continues after it was replaced', () => {
     ['a writer whose subscription has moved', [writer, subscriber], [subscriber], ['socket_timeout=2']],
   ])('%s gets advice for what hangs', (_, before, moved, expected) => {
     const log = failover(before, [], (ms) => (ms < 7000 ? moved : before));
-    const advice = impactsOf(log, {}, { held }).flatMap((one) => adviceForProgram(one, 'sentinel'));
-    expect(advice.map(({ code }) => code[0]?.line)).toEqual(expected);
+    const advice = impactsOf(log, {}, { absentMasters: held }).flatMap((one) =>
+      adviceForProgram(one, 'sentinel'),
+    );
+    expect(advice.map(({ snippets: code }) => code[0]?.line)).toEqual(expected);
   });
 
   test.each([
@@ -87,29 +94,29 @@ describe('a master that continues after it was replaced', () => {
     ['ends', Infinity, 'unknown'],
     ['hangs until the old master continues', 6000, 'unknown'],
   ])('a named program whose producer works and whose consumer %s', (_, backAt, verdict) => {
-    const consumer = { id: '7', command: 'blpop', blocked: true };
+    const consumer = { id: '7', command: 'blpop', isBlocked: true };
     const log = failover([{}, consumer], [], (ms) => (ms < backAt ? [{}] : [{}, consumer]));
-    expect(impactsOf(log, {}, { held }).map(programVerdict)).toEqual([verdict]);
+    expect(impactsOf(log, {}, { absentMasters: held }).map(programVerdict)).toEqual([verdict]);
   });
 
   test('a named program whose pool has shrunk survives', () => {
     const log = failover([{}, { id: '2' }], [], () => [{}]);
-    expect(impactsOf(log, {}, { held }).map(programVerdict)).toEqual(['survived']);
+    expect(impactsOf(log, {}, { absentMasters: held }).map(programVerdict)).toEqual(['survived']);
   });
 
   test('a worker that has too many jobs to wait for any has not hung', () => {
-    const worker = { name: 'bull:e2J9', command: 'bzpopmin', commands: 5 };
+    const worker = { name: 'bull:e2J9', command: 'bzpopmin', commandCount: 5 };
     const busy = { ...worker, id: '2', idleSeconds: 5 };
     const all = impactsOf(
-      failover([{ ...worker, blocked: true }], [], () => [busy]),
+      failover([{ ...worker, isBlocked: true }], [], () => [busy]),
       {},
-      { held },
+      { absentMasters: held },
     );
     expect(all.map(programVerdict)).toEqual(['survived']);
   });
 
   test('one worker of a queue that stays behind is not hidden by the others', () => {
-    const waits = { command: 'bzpopmin', blocked: true };
+    const waits = { command: 'bzpopmin', isBlocked: true };
     const [one, two] = [
       { ...waits, name: 'jobs:e2J9:w:one' },
       { ...waits, id: '2', name: 'jobs:e2J9:w:two' },
@@ -117,7 +124,7 @@ describe('a master that continues after it was replaced', () => {
     const all = impactsOf(
       failover([one, two], [two], () => [one]),
       {},
-      { held },
+      { absentMasters: held },
     );
     expect(all).toMatchObject([{ name: 'jobs:e2J9', outcome: 'gone' }]);
   });
@@ -134,7 +141,13 @@ describe('a master that continues after it was replaced', () => {
     (acknowledgment, hadMoved, lost, possibly) => {
       const log = failover([{}], [], (ms) => (hadMoved || ms > 7000 ? [{ id: '2' }] : []));
       const dropped = [
-        { program: programIdentityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
+        {
+          program: programIdentityOf(client({})),
+          node: 'a',
+          firstWriteAt: AT + 5000,
+          writeCount: 9,
+          acknowledgment,
+        },
       ];
       const [api] = impactsOf(log, {}, { dropped });
       expect([api?.lostWrites, api?.possiblyLostWrites]).toEqual([lost, possibly]);
@@ -146,7 +159,13 @@ describe('a master that continues after it was replaced', () => {
     (acknowledgment) => {
       const log = failover([{}], [], (ms) => (ms >= 3000 ? [{ id: '2' }] : []));
       const dropped = [
-        { program: programIdentityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
+        {
+          program: programIdentityOf(client({})),
+          node: 'a',
+          firstWriteAt: AT + 5000,
+          writeCount: 9,
+          acknowledgment,
+        },
       ];
       const all = impactsOf(log, {}, { dropped });
       expect(all.map((one) => [programVerdict(one), one.possiblyLostWrites])).toEqual([['unknown', 9]]);
@@ -192,7 +211,7 @@ describe('errors while other commands work', () => {
     ...working(ms, ...clients),
     sets: [sent(Math.min(ms, 0)), sent(ms, 0)],
     code: 'OOM',
-    others: { get: { done: sent(ms), refused: 0 } },
+    others: { get: { executed: sent(ms), refusedOrFailed: 0 } },
   });
   const verdicts = (at: (ms: number) => Moment) =>
     impactsOf(observe({ a: at })).map((one) => `${one.name} ${programVerdict(one)}`);
@@ -218,7 +237,7 @@ describe('errors while other commands work', () => {
       observe({
         a: (ms) => ({
           ...working(ms, { command: 'evalsha' }, { id: '2 h:2', name: 'limiter', command: 'evalsha' }),
-          others: { evalsha: { done: sent(ms), refused: sent(ms, 0) } },
+          others: { evalsha: { executed: sent(ms), refusedOrFailed: sent(ms, 0) } },
           noScript: { times: sent(ms, 0), callers: ms > 1000 ? ['h:2'] : [] },
         }),
       }),
@@ -243,16 +262,16 @@ test('writes are counted by connection, a script once, and no value is kept', ()
     '+1.000006 [0 h:2] "get" "secret"',
     '+5.000000 [0 [::1]:9] "set" "secret" "secret"',
   ]
-    .flatMap((line) => new MonitorParser().push(Buffer.from(`${line}\r\n`)))
+    .flatMap((line) => new MonitorFeedParser().push(Buffer.from(`${line}\r\n`)))
     .flatMap((event) => (event.kind === 'command' ? withoutArguments(event.command) : []));
   expect(JSON.stringify(commands)).not.toContain('secret');
   for (const command of commands) tally.add(command);
   tally.addClientList(
-    names.map((one) => ({ ...one, closing: one.name === 'closed' })),
+    names.map((one) => ({ ...one, isClosing: one.name === 'closed' })),
     2000,
   );
   expect(
-    tally.dropped.map(({ program, writes, acknowledgment }) => [
+    tally.droppedWrites.map(({ program, writeCount: writes, acknowledgment }) => [
       program.name || program.host,
       writes,
       acknowledgment,
@@ -304,7 +323,7 @@ test('a program that sends seldom is not said to have been served without a brea
     a: (ms) => {
       const times = sentAt.filter((at) => at <= ms);
       const idleSeconds = Math.floor((ms - (times.at(-1) ?? 0)) / 1000);
-      return { clients: [client({ commands: 32 + times.length, idleSeconds })], sets: [times.length, 0] };
+      return { clients: [client({ commandCount: 32 + times.length, idleSeconds })], sets: [times.length, 0] };
     },
   });
   const all = impactsOf(log);

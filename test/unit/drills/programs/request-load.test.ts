@@ -14,8 +14,8 @@ import { render } from '../../../../src/core/model/text';
 import { formatClusterRunCommand } from '../../../../src/drills/cluster-check/cluster-check-report';
 import { describeRequests } from '../../../../src/drills/drill/with-programs/program-run';
 import {
-  RequestLoad,
-  type RequestLoadOptions,
+  HttpLoadGenerator,
+  type HttpLoadOptions,
   requestsFailedUntil,
   summarizeRequests,
 } from '../../../../src/drills/drill/with-programs/request-load';
@@ -37,7 +37,7 @@ const expectation = (summary: HttpRequestSummary, limitMs: number) =>
   )[1];
 
 test('a URL is reported without its query', async () => {
-  const { url } = await new RequestLoad(
+  const { url } = await new HttpLoadGenerator(
     parseRequestUrlOption('http://localhost:3000/cart?token=secret'),
   ).finish(0);
   expect(url).toBe('http://localhost:3000/cart');
@@ -52,15 +52,15 @@ test('an interruption lasts from the first failed request until one is answered'
   ]);
   expect(summary).toMatchObject({ sent: 7, failed: 1, slow: 1, longestOutageMs: 4000, recovered: true });
   expect(expectation(summary, 4000)).toMatchObject({
-    what: 'http://localhost:3000/cart answers',
-    failure: undefined,
+    title: 'http://localhost:3000/cart answers',
+    failureMessage: undefined,
   });
-  expect(expectation(summary, 3000)?.failure).toContain('the limit is');
+  expect(expectation(summary, 3000)?.failureMessage).toContain('the limit is');
 });
 
 test('a server whose last requests fail does not pass, whatever the limit', () => {
   const summary = summarizeRequests([...GOOD, request(7000, 10, 'status 500')]);
-  expect(expectation(summary, Infinity)?.failure).toContain('status 500');
+  expect(expectation(summary, Infinity)?.failureMessage).toContain('status 500');
 });
 
 test('a URL that answers only once the fault is undone gets no tick', () => {
@@ -69,25 +69,30 @@ test('a URL that answers only once the fault is undone gets no tick', () => {
   expect(requestsFailedUntil([...waiting.slice(0, 3), request(4000, 10), ...GOOD], 5000)).toBe(false);
   expect(requestsFailedUntil(GOOD, 7000)).toBe(false);
   const summary = { ...summarizeRequests(waiting), hung: true };
-  expect(expectation(summary, Infinity)?.failure).toBe('it answered again only after the fault was undone');
+  expect(expectation(summary, Infinity)?.failureMessage).toBe(
+    'it answered again only after the fault was undone',
+  );
 });
 
 /** @param statusOf is given the number of the request, and its Authorization header */
-async function load(statusOf: (n: number, token?: string) => number, options: RequestLoadOptions) {
+async function load(statusOf: (n: number, token?: string) => number, options: HttpLoadOptions) {
   let count = 0;
   const server = createServer(({ headers }, response) =>
     response.writeHead(statusOf(++count, headers.authorization)).end(),
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const calls = new RequestLoad(new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`), {
-    perSecond: 20,
-    ...options,
-  });
+  const calls = new HttpLoadGenerator(
+    new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`),
+    {
+      perSecond: 20,
+      ...options,
+    },
+  );
   onTestFinished(() => {
     calls.stop();
     server.close().closeAllConnections();
   });
-  await calls.start(0, { signal: new AbortController().signal, step() {} } as never);
+  await calls.start(0, { signal: new AbortController().signal, reportStep() {} } as never);
   await vi.waitUntil(() => count > 6, 10_000);
   return calls.finish(0);
 }
@@ -103,7 +108,7 @@ test('requests have their headers, and accepted statuses are answers', async () 
   onTestFinished(() => void vi.unstubAllEnvs());
   const options = {
     headers: collectRequestHeader('Authorization=API_TOKEN'),
-    accepted: collectRequestStatuses('404,429'),
+    acceptedStatuses: collectRequestStatuses('404,429'),
   };
   const { summary } = await load((n, token) => (token === 'Bearer abc' ? (n % 2 ? 404 : 429) : 401), options);
   expect([summary.failed, summary.limited]).toEqual([0, undefined]);

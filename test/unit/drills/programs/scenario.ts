@@ -1,6 +1,6 @@
 // Plays one failover to both observers: as bytes to the forwarder's parser, and as samples of two servers.
 
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { ClientListEntry } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
@@ -15,7 +15,7 @@ import { judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict, summarizeProgramImpact } from '../../../../src/drills/programs/program-impact';
 import { SampledProgramLog } from '../../../../src/drills/programs/sampled/program-log';
 import { evidenceFromSamples } from '../../../../src/drills/programs/sampled/sampled-evidence';
-import type { ExecutedCommand } from '../../../../src/drills/programs/work/node-sample';
+import type { ExecutedCommand } from '../../../../src/drills/programs/workloads/node-sample';
 import { client } from './looks';
 
 /** The master `old` fails, `new` takes over, and the fault is undone. ms */
@@ -71,7 +71,7 @@ export function connect(log: TrafficLog, node: string) {
   return { listener, send, answer, play };
 }
 
-const described = (impact: ProgramImpact) => ({
+const described = (impact: ClientProgramImpact) => ({
   ...impact,
   verdict: programVerdict(impact),
   summary: render(summarizeProgramImpact(impact)),
@@ -79,7 +79,7 @@ const described = (impact: ProgramImpact) => ({
 
 export const judgeLog = (log: TrafficLog, at = FAULT, until = END) =>
   evidenceFromForwardedTraffic(log, 'forwarder', until).map((one) =>
-    described(judgeProgram(one, { at, until })),
+    described(judgeProgram(one, { faultAt: at, until })),
   )[0];
 
 const between = (all: readonly Exchange[], from: number, to: number): Exchange[] =>
@@ -114,7 +114,7 @@ class Server {
   misses = 0;
   #database = 0;
   readonly executed: ExecutedCommand[] = [];
-  readonly commands = new Map<string, { done: number; refused: number }>();
+  readonly commands = new Map<string, { executed: number; refusedOrFailed: number }>();
   readonly errors = new Map<string, number>();
   readonly refusals = new Map<string, number>();
   readonly #clients = new Map<string, { since: number; at: number; command: string; commands: number }>();
@@ -125,12 +125,20 @@ class Server {
       this.#database = sent.database ?? this.#database;
       sent.sentAt = at;
       if (!reply.startsWith('-READONLY'))
-        this.executed.push({ command: sent, source: connection, database: this.#database });
+        this.executed.push({ command: sent, clientAddress: connection, database: this.#database });
     }).push(resp(line));
     this.misses += Number(reply === '$-1');
     const code = /^-(\w+)/.exec(reply)?.[1];
-    const { done, refused } = this.commands.get(command) ?? { done: 0, refused: 0 };
-    this.commands.set(command, code ? { done, refused: refused + 1 } : { done: done + 1, refused });
+    const { executed: done, refusedOrFailed: refused } = this.commands.get(command) ?? {
+      executed: 0,
+      refusedOrFailed: 0,
+    };
+    this.commands.set(
+      command,
+      code
+        ? { executed: done, refusedOrFailed: refused + 1 }
+        : { executed: done + 1, refusedOrFailed: refused },
+    );
     const counts = code === 'READONLY' ? this.refusals : this.errors;
     if (code) counts.set(code, (counts.get(code) ?? 0) + 1);
     const { since = at, commands = 0 } = this.#clients.get(connection) ?? {};
@@ -140,7 +148,13 @@ class Server {
   clients(now: number): ClientListEntry[] {
     const secondsSince = (at: number) => Math.floor(now / 1000) - Math.floor(at / 1000);
     return [...this.#clients].map(([id, { since, at, command, commands }]) =>
-      client({ id, command, commands, ageSeconds: secondsSince(since), idleSeconds: secondsSince(at) }),
+      client({
+        id,
+        command,
+        commandCount: commands,
+        ageSeconds: secondsSince(since),
+        idleSeconds: secondsSince(at),
+      }),
     );
   }
 }
@@ -159,16 +173,21 @@ export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
           ...{ node, at, requestedAt: at, replicationId: 'same', missingScriptCallers: new Set() },
           isMaster: node === 'old' || at >= TAKEOVER,
           clients: server.clients(at),
-          commands: new Map(server.commands),
-          refusals: new Map(server.refusals),
+          commandStats: new Map(server.commands),
+          refusalCountByCode: new Map(server.refusals),
           monitoredCommands: hasMonitor ? server.executed.splice(0) : undefined,
           keyspaceMisses: server.misses,
-          errors: new Map(server.errors),
+          errorCountByCode: new Map(server.errors),
         });
     }
     if (at === FAULT) log.trackers.beginFault(at);
   }
-  const period = { at: FAULT, until: END, shardOf: () => 0, held: [{ node: 'old', until: UNDONE }] };
+  const period = {
+    faultAt: FAULT,
+    until: END,
+    shardOf: () => 0,
+    absentMasters: [{ node: 'old', until: UNDONE }],
+  };
   return evidenceFromSamples(log, [], period).map((one) => described(judgeProgram(one, period)))[0];
 }
 

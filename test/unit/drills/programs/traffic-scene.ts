@@ -4,13 +4,13 @@ import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/fo
 import { ConnectionTrafficRecorder } from '../../../../src/drills/programs/forwarded/connection-log';
 import { evidenceFromForwardedTraffic } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
-import { hasUnrecoveredWork, judgeProgram } from '../../../../src/drills/programs/judge';
+import { hasUnrecoveredWorkload, judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 
 export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
 
 export const programsBehind = (log: TrafficLog, now: number) =>
-  evidenceFromForwardedTraffic(log, 'forwarder', now).filter(hasUnrecoveredWork);
+  evidenceFromForwardedTraffic(log, 'forwarder', now).filter(hasUnrecoveredWorkload);
 
 /** One program whose connections are forwarded, and whose master `old` is replaced by `new`. */
 export function scene() {
@@ -28,7 +28,7 @@ export function scene() {
         name,
         key,
         sentAt,
-        blocks: name === 'blpop',
+        isBlocking: name === 'blpop',
         ...(name.endsWith('subscribe') && key && { channels: [key] }),
         clientName: name === 'client' ? clientName : undefined,
         library: undefined,
@@ -38,7 +38,12 @@ export function scene() {
     };
     const answer = (at: number, reply: Partial<ForwardedReply> = {}): void =>
       listener.onReply(waiting.shift() as ForwardedCommand, {
-        ...{ kind: reply.code ? 'error' : 'value', code: undefined, isSubscribed: false, at },
+        ...{
+          kind: reply.errorCode ? 'error' : 'value',
+          errorCode: undefined,
+          isSubscribed: false,
+          receivedAt: at,
+        },
         ...reply,
       });
     const call = (line: string, at: number, reply?: Partial<ForwardedReply>): void => {
@@ -58,7 +63,7 @@ export function scene() {
   const verdict = () => {
     log.endFault(END);
     const [impact] = evidenceFromForwardedTraffic(log, 'forwarder', END).map((one) =>
-      judgeProgram(one, { at: FAULT, until: END }),
+      judgeProgram(one, { faultAt: FAULT, until: END }),
     );
     expect(isProgramImpact(JSON.parse(JSON.stringify(impact)))).toBe(true);
     return impact && { ...impact, verdict: programVerdict(impact) };

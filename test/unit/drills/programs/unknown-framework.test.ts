@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ClientProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render, text } from '../../../../src/core/model/text';
 import { adviceCodeLines, adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programImpactTable, programSentenceSubject } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
-type Seen = Partial<ProgramImpact>;
+type Seen = Partial<ClientProgramImpact>;
 
-const program = (seen: Seen): ProgramImpact => ({
+const program = (seen: Seen): ClientProgramImpact => ({
   ...{ name: '', library: 'redis-py', user: '', host: '127.0.0.1', connections: 1, perSecond: 5, fromMs: 0 },
   ...{ via: 'endpoint', outcome: 'gone', ending: 'silent', node: 'a', silentMs: 9000, refusals: [] },
   ...seen,
@@ -17,7 +17,7 @@ const advise = (seen: Seen) => adviceForProgram(program(seen), 'sentinel');
 
 const shortReport = (seen: Seen): string =>
   advise(seen)
-    .map(({ brief }) => brief && render(brief))
+    .map(({ shortMessage: brief }) => brief && render(brief))
     .join('\n');
 
 const READ_ONLY: Seen = { ending: 'refused', refusals: [{ node: 'a', code: 'READONLY', times: 9 }] };
@@ -72,7 +72,7 @@ test('keys that Bull has too do not prove BullMQ', () => {
   const work = ['EVALSHA bull:mail:wait'];
   expect(shortReport({ library: 'ioredis', work })).toMatch(/ioredis itself.*With BullMQ, do this instead/s);
   const proven = advise({ library: 'ioredis', work: [...work, 'HMSET bull:mail:meta'] });
-  expect(proven.flatMap(({ code }) => code.map(({ library }) => library))).toEqual(['BullMQ']);
+  expect(proven.flatMap(({ snippets: code }) => code.map(({ library }) => library))).toEqual(['BullMQ']);
 });
 
 test.each<[Seen, string]>([

@@ -4,7 +4,7 @@ import { withoutNodeConnections } from '../../../../src/drills/programs/sampled/
 import { client } from './looks';
 
 const sentinelAt = (ip: string) =>
-  ({ intended: 'sentinel', container: { ip, state: 'running' } }) as NodeSnapshot;
+  ({ intendedRole: 'sentinel', container: { ip, state: 'running' } }) as NodeSnapshot;
 const unnamed = (host: string, command = 'publish') => client({ name: '', library: '', host, command });
 const link = (kind: string, host = '127.0.0.1') => client({ name: `sentinel-1a2b3c4d-${kind}`, host });
 
@@ -28,7 +28,10 @@ test('an unnamed publisher at the address of a sentinel that has both of its con
 });
 
 test('at the address of a data node, a connection that logs in is left out, but not a publisher or a subscriber', () => {
-  const replica = { intended: 'replica', container: { ip: '10.0.0.6', state: 'running' } } as NodeSnapshot;
+  const replica = {
+    intendedRole: 'replica',
+    container: { ip: '10.0.0.6', state: 'running' },
+  } as NodeSnapshot;
   const programs = [unnamed('10.0.0.6', 'publish'), unnamed('10.0.0.6', 'subscribe')];
   expect(withoutNodeConnections([unnamed('10.0.0.6', 'auth'), ...programs], [replica])).toEqual(programs);
 });

@@ -1,15 +1,18 @@
 import { expect, test } from 'vitest';
-import type { ProgramImpact, StalledProgramWork } from '../../../../src/core/model/observed/program-impact';
+import type {
+  ClientProgramImpact,
+  StalledWorkload,
+} from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 
 type Way = 'endpoint' | 'sentinel' | 'cluster';
-type Seen = Partial<ProgramImpact>;
+type Seen = Partial<ClientProgramImpact>;
 
-const COMMAND: StalledProgramWork = { work: 'INCR visits', kind: 'command', on: 'oldMaster' };
-const SUBSCRIPTION: StalledProgramWork = { work: 'SUBSCRIBE news', kind: 'subscription', on: 'oldMaster' };
-const SEARCH: StalledProgramWork = { work: 'FT.SEARCH books', kind: 'command', on: 'healthyNode', node: 'c' };
-const LOCK: StalledProgramWork = { work: 'EVAL lock', kind: 'command', on: 'program' };
+const COMMAND: StalledWorkload = { work: 'INCR visits', kind: 'command', on: 'oldMaster' };
+const SUBSCRIPTION: StalledWorkload = { work: 'SUBSCRIBE news', kind: 'subscription', on: 'oldMaster' };
+const SEARCH: StalledWorkload = { work: 'FT.SEARCH books', kind: 'command', on: 'healthyNode', node: 'c' };
+const LOCK: StalledWorkload = { work: 'EVAL lock', kind: 'command', on: 'program' };
 
 const blocked = (blockMs: number | undefined, work = 'BRPOP jobs'): Seen => ({
   waited: [{ work, kind: 'blocking', on: 'oldMaster', blockMs }],
@@ -27,7 +30,7 @@ const stopped = (work: string): Seen => ({ ...MOVED_ON, ending: 'stopped', missi
 
 /** For a forwarded program whose ordinary command hung, unless `seen` says otherwise. */
 function advise(library: string, way: Way, seen: Seen) {
-  const program: ProgramImpact = {
+  const program: ClientProgramImpact = {
     ...{ name: 'api', library, user: '', host: '127.0.0.1', connections: 1, perSecond: 10, refusals: [] },
     ...{ outcome: seen.ending ? 'gone' : 'back', ending: undefined, node: 'a', silentMs: 9000, fromMs: 0 },
     ...{ via: way === 'endpoint' ? way : 'forwarder', hung: true, waited: [COMMAND], behavior: {} },
@@ -35,8 +38,8 @@ function advise(library: string, way: Way, seen: Seen) {
   };
   const advice = adviceForProgram(program, way === 'cluster' ? way : 'sentinel');
   return {
-    lines: advice.flatMap(({ code }) => code.map(({ line }) => line)),
-    words: advice.map(({ what }) => render(what)).join('\n'),
+    lines: advice.flatMap(({ snippets: code }) => code.map(({ line }) => line)),
+    words: advice.map(({ message: what }) => render(what)).join('\n'),
   };
 }
 

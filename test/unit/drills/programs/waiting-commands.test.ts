@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { parseClientList } from '../../../../src/core/model/parse/client-list';
 import { parseBlockingCommands, parseWriteCommands } from '../../../../src/core/model/parse/command-flags';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
-import { isConsumerClient } from '../../../../src/drills/programs/work/connection-work';
-import type { NodeSample } from '../../../../src/drills/programs/work/node-sample';
-import { CommandClassifier } from '../../../../src/drills/programs/work/work-kinds';
+import { CommandClassifier } from '../../../../src/drills/programs/workloads/command-kinds';
+import { isConsumerClient } from '../../../../src/drills/programs/workloads/connection-activity';
+import type { NodeSample } from '../../../../src/drills/programs/workloads/node-sample';
 
 const REPLY = [
   ['Q.POP', 2, ['write', 'blocking'], 1, 1, 1, []],
@@ -41,7 +41,7 @@ test('a sampled connection is a consumer if the server says that its command wai
   );
   const sample = {
     isMaster: true,
-    waiting: parseBlockingCommands(REPLY),
+    blockingCommands: parseBlockingCommands(REPLY),
   } as Partial<NodeSample> as NodeSample;
   expect(clients.map((client) => isConsumerClient(client, sample))).toEqual([true, false]);
   expect([...parseWriteCommands(REPLY)]).toEqual(['set']);

@@ -33,8 +33,8 @@ function windowWith(after: readonly TopologySnapshot[]) {
   const context: CommandContext = {
     monitor,
     log: silentLog,
-    sessions,
-    forEngineHosting: () => context,
+    engineSessions: sessions,
+    contextForEngineOf: () => context,
   } as unknown as CommandContext;
   return { monitor, context };
 }

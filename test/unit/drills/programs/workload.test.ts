@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Workload } from '../../../../src/drills/programs/work/workload';
+import { Workload } from '../../../../src/drills/programs/workloads/workload';
 
 test.each([
   [100, true],

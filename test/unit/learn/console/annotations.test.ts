@@ -46,7 +46,7 @@ test('full-width dots in an address are named', () => {
 test('a stream keeps its latest messages, whole', () => {
   const tail = new StreamTail();
   for (let i = 1; i <= 1000; i++) tail.add(['message', 'channel', `${i}`]);
-  expect([tail.dropped, tail.lines.length, tail.lines[0], tail.lines.at(-1)]).toEqual([
+  expect([tail.droppedCount, tail.lines.length, tail.lines[0], tail.lines.at(-1)]).toEqual([
     900,
     300,
     'message',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { ExerciseProgress } from '../../../../src/core/stored/exercise-progress';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
 import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
@@ -7,25 +7,28 @@ import { advanceExercise, isStepGoalMet } from '../../../../src/learn/goals/prog
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 /** @param former the history that it had before its promotion */
-function holding(keys: number, answer: NodeAnswer, former?: string): NodeAnswer {
+function holding(keys: number, answer: PollResult, former?: string): PollResult {
   if (answer.kind !== 'data') return answer;
-  const replication = { ...answer.replication, former: former ? { id: former, until: 1 } : undefined };
-  return { ...answer, server: { ...answer.server, keys }, replication };
+  const replication = {
+    ...answer.replication,
+    formerHistory: former ? { id: former, endOffset: 1 } : undefined,
+  };
+  return { ...answer, server: { ...answer.server, keyCount: keys }, replication };
 }
 
 /** The last step, after a window has seen n0 give these answers. The others replicate it. */
-function after(...answers: NodeAnswer[]): TopologySnapshot {
+function after(...answers: PollResult[]): TopologySnapshot {
   let exercise: ExerciseProgress = { shape: 'replication', done: 2 };
   let now = topology('replication', []);
   for (const answer of answers) {
-    const copy = holding(answer.kind === 'data' ? answer.server.keys : 0, replica(0));
+    const copy = holding(answer.kind === 'data' ? answer.server.keyCount : 0, replica(0));
     now = topology('replication', [observed(0, answer), observed(1, copy), observed(2, copy)]);
     exercise = advanceExercise(exercise, { ...now, exercise });
   }
   return withExerciseManualMode({ ...now, exercise });
 }
 
-const promoted = (keys: number): NodeAnswer => holding(keys, master(), 'old');
+const promoted = (keys: number): PollResult => holding(keys, master(), 'old');
 
 test.each([
   ['was promoted', [holding(1, replica(2)), promoted(1)]],

@@ -25,12 +25,12 @@ test.each([
   async (_, first) => {
     const { ask, model } = consoleAfter(first);
     const draw = async () => {
-      model.commandsOf(node);
+      model.commandInfosOf(node);
       await settled();
-      return model.commandsOf(node);
+      return model.commandInfosOf(node);
     };
     expect([await draw(), await draw(), ask.mock.calls.length]).toEqual([[], [], 1]);
-    model.setDraft('g');
+    model.setInputText('g');
     expect(await draw()).toEqual(LIST);
   },
 );
@@ -43,6 +43,6 @@ test('earlier entries that could not be fetched are asked for again with the nex
     return ask.mock.calls.length;
   };
   expect([await callsAfterDrawing(), await callsAfterDrawing()]).toEqual([1, 1]);
-  model.setDraft('g');
+  model.setInputText('g');
   expect([await callsAfterDrawing(), await callsAfterDrawing()]).toEqual([2, 2]);
 });

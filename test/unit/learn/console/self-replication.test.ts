@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { structureToDisplay } from '../../../../src/core/model/health/replica-chains';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { shardNodesOf } from '../../../../src/core/model/topology';
 import { effectCheckFor } from '../../../../src/learn/console/effect-checks';
@@ -9,7 +9,7 @@ import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-m
 import { findStepShortcomings } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-const exercise = (...answers: NodeAnswer[]): TopologySnapshot =>
+const exercise = (...answers: PollResult[]): TopologySnapshot =>
   withExerciseManualMode({
     ...topology(
       'replication',
@@ -44,7 +44,10 @@ test('outside an exercise, a loop stays in place, because the middle of a failov
 
 test('one mistake gets one explanation, which covers the findings about all nodes that it affects', () => {
   expect(
-    findStepShortcomings('firstReplica', ITSELF).map(({ what, nodes }) => [render(what), nodes]),
+    findStepShortcomings('firstReplica', ITSELF).map(({ message: what, nodeIds: nodes }) => [
+      render(what),
+      nodes,
+    ]),
   ).toEqual([[expect.stringContaining('n0 is set to replicate itself'), ['t/n0', 't/n1']]]);
   expect(findStepShortcomings('firstReplica', LOOP)).toHaveLength(1);
 });

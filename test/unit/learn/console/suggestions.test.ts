@@ -1,20 +1,23 @@
 import { expect, test } from 'vitest';
 import { requireTopologyExists } from '../../../../src/core/model/failure';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { effectCheckFor } from '../../../../src/learn/console/effect-checks';
 import { explainCommandError } from '../../../../src/learn/console/explain-error';
 import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { master, replica, sentinel } from '../../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 
-function answering(answers: Readonly<Record<number, NodeAnswer>>): TopologySnapshot {
+function answering(answers: Readonly<Record<number, PollResult>>): TopologySnapshot {
   const whole = withSentinels();
-  return { ...whole, nodes: whole.nodes.map((node, i) => ({ ...node, answer: answers[i] ?? node.answer })) };
+  return {
+    ...whole,
+    nodes: whole.nodes.map((node, i) => ({ ...node, pollResult: answers[i] ?? node.pollResult })),
+  };
 }
 
 function suggested(topology: TopologySnapshot, on: number, line: string, error?: string): string | undefined {
   const typed = { args: line.split(' '), node: requireTopologyExists(topology.nodes[on]), topology };
-  const list = typed.node.intended === 'sentinel' ? [] : LIST;
+  const list = typed.node.intendedRole === 'sentinel' ? [] : LIST;
   const { instead } = requireTopologyExists(
     error
       ? explainCommandError({ ...typed, line, error, keys: [], commandList: list, dataNodeCommandList: LIST })

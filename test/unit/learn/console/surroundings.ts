@@ -22,10 +22,12 @@ const at = (port: number) => ({ port, container: { publishedPort: port } });
 
 /** Three unconnected data nodes n0 to n2 at 10.0.0.2 and up, and three sentinels n3 to n5 that monitor nothing. */
 export function withSentinels(firstPort = 6379): TopologySnapshot {
-  const idle = { ...sentinel(), views: [] };
+  const idle = { ...sentinel(), masterViews: [] };
   return topology('sentinel', [
     ...[0, 1, 2].map((i) => observed(i, master(), at(firstPort + i))),
-    ...[0, 1, 2].map((i) => observed(3 + i, idle, { ...at(firstPort + 20_000 + i), intended: 'sentinel' })),
+    ...[0, 1, 2].map((i) =>
+      observed(3 + i, idle, { ...at(firstPort + 20_000 + i), intendedRole: 'sentinel' }),
+    ),
   ]);
 }
 

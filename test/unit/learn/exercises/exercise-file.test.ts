@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
 import { EXERCISE_FILE_FORMAT, parseExerciseFile } from '../../../../src/learn/exercises/file/exercise-file';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { findProblemsInJsonFile } from '../../../../src/topologies/topology-file/topology-file';
 import { readText } from '../../../fixtures/offline/project-files';
 import { chineseStyleProblems } from '../../../lab/chinese-style';
@@ -18,7 +18,7 @@ const parse = (content: string) => parseExerciseFile(content, PATH);
 function underlined(file: object): string[] {
   const content = JSON.stringify(file);
   return findProblemsInJsonFile(content, PATH, EXERCISE_FILE_FORMAT).map(
-    ({ offset, length, what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
+    ({ offset, length, message: what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
   );
 }
 
@@ -98,13 +98,13 @@ test.each([
   withStep({ actions: undefined, check: { on: 'replica1', role: 'master' } }),
   withTopology({ extraConfig: ['# small', 'MaxMemory 5mb'] }),
   {
-    ...WIRING_EXERCISE_BY_SHAPE.cluster,
+    ...SETUP_EXERCISE_BY_SHAPE.cluster,
     help: false,
     topology: { shape: 'cluster', image: 'valkey/valkey:9' },
   },
 ])('file %# is valid', (file) => expect(underlined(file)).toEqual([]));
 
-const { replication: wiring } = WIRING_EXERCISE_BY_SHAPE;
+const { replication: wiring } = SETUP_EXERCISE_BY_SHAPE;
 
 test.each<[object, RegExp]>([
   [withFields({ title: undefined }), /^\{ “title” is missing/],

@@ -122,7 +122,7 @@ test('a write to a promoted replica is ticked', () => {
 
 test('a write that is aimed at a replica does not stop the run', () => {
   const { commands } = plan(`${LINKED}\nredis-cli -p 6380 set a 1`, withSentinels());
-  expect(commands[1]).toMatchObject({ caution: undefined, expectsError: true });
+  expect(commands[1]).toMatchObject({ reasonToSkip: undefined, expectsError: true });
 });
 
 test('a node is not told to meet itself', () => {

@@ -83,7 +83,7 @@ test('docker inspect of several containers gives each its own address', () => {
 });
 
 test('before any node has listed its commands, no line is ticked', () => {
-  expect(rows('CONTAINER ID IMAGE\nn0> get a', unmet(), { list: [] })).toEqual([
+  expect(rows('CONTAINER ID IMAGE\nn0> get a', unmet(), { commandList: [] })).toEqual([
     expect.stringContaining('may not be a command'),
     'n0> get a (may not be a command: no node has listed its commands)',
   ]);
@@ -160,7 +160,7 @@ describe('what depends on a missing server is not ticked:', () => {
     const add = 'redis-cli --cluster add-node 127.0.0.1:8007 127.0.0.1:8001';
     const move = `redis-cli --cluster reshard 127.0.0.1:8001 --cluster-from all --cluster-to ${'ab'.repeat(20)} --cluster-slots 9`;
     const { commands } = plan([create(6), add, move].join('\n'), unmet());
-    expect(commands.map(({ caution }) => caution?.key)).toEqual([
+    expect(commands.map(({ reasonToSkip: caution }) => caution?.key)).toEqual([
       undefined,
       'the text has more servers than this topology has nodes',
       '{0} may be a server for which this topology has no node',

@@ -26,32 +26,32 @@ function ledBy(leader: number, down?: number): TopologySnapshot {
       ? observed(i, { kind: 'notRunning', since: 1 }, { port: 6379 + i, container: { state: 'exited' } })
       : observed(i, i === leader ? master() : replica(leader), {
           port: 6379 + i,
-          intended: i === 0 ? 'master' : 'replica',
+          intendedRole: i === 0 ? 'master' : 'replica',
         }),
   );
   return {
     ...idle,
-    nodes: [...data, { ...requireTopologyExists(idle.nodes[3]), answer: sentinel(view as never) }],
+    nodes: [...data, { ...requireTopologyExists(idle.nodes[3]), pollResult: sentinel(view as never) }],
   };
 }
 
 function paste(text: string, topology: TopologySnapshot) {
-  const now = { topology, remembered: {} };
+  const now = { topology, rememberedNodeNames: {} };
   const sent: string[] = [];
   const pasting = new PasteController({
     pasteContext: () => ({ ...now, consoleNode: requireTopologyExists(now.topology.nodes[0]), list: LIST }),
-    modes: () => ({}),
+    modeByNodeName: () => ({}),
     send: async ({ node, line }) => {
       sent.push(`${node.name}> ${line}`);
       return 'done';
     },
     cancel: () => {},
-    rememberNodeAliases: (names) => Object.assign(now, { remembered: names }),
+    rememberNodeAliases: (names) => Object.assign(now, { rememberedNodeNames: names }),
     onChange: () => {},
   });
-  pasting.add(text);
+  pasting.addForReview(text);
   const run = async () => {
-    await pasting.confirm();
+    await pasting.runTickedCommands();
     return sent.splice(0);
   };
   const due = (next = now.topology) => {
@@ -97,7 +97,7 @@ test('without the failover, the write for the new master is not sent', async () 
   sent.push(...(await run()));
   expect(sent.join()).not.toContain('set test2');
   expect(pasting.reachedPause).toMatchObject({
-    isMismatch: true,
+    isRoleMismatch: true,
     line: 'SENTINEL FAILOVER mymaster',
     node: { name: 'n3' },
   });
@@ -109,9 +109,9 @@ test('after a failover, a write for the old master can go to the present one', a
   expect(await run()).toEqual([]);
   expect(pasting.reachedPause).toMatchObject({
     line: 'SENTINEL FAILOVER mymaster',
-    instead: { master: { name: 'n1' } },
+    alternativeMatch: { master: { name: 'n1' } },
   });
-  pasting.assignCurrentMaster(requireTopologyExists(pasting.reachedPause?.instead));
+  pasting.assignCurrentMaster(requireTopologyExists(pasting.reachedPause?.alternativeMatch));
   expect(await run()).toEqual(['n1> set a 1', 'n0> get a']);
 });
 
@@ -124,7 +124,7 @@ test('what is left at a pause keeps its pauses and questions when it is pasted a
   again.pasting.continueAfterPause();
   const leaveQuestions = () => {
     const asked = again.pasting.review?.commands.filter(({ node }) => !node) ?? [];
-    for (const { id } of asked) again.pasting.text.setTicked(id, false);
+    for (const { id } of asked) again.pasting.pastedText.setTicked(id, false);
     return asked.length;
   };
   expect([leaveQuestions(), await again.run(), again.due()]).toEqual([2, [], 'start n0: open']);
@@ -199,7 +199,7 @@ test.each([
   ['kill -9 4711', 'stop', undefined],
   ['Stop one replica of the master', 'stop', undefined],
 ])('%j offers to %s %s', (line, action, name) => {
-  const { pause } = plan(`${LINK}\n${line}`, ledBy(0));
+  const { nextPause: pause } = plan(`${LINK}\n${line}`, ledBy(0));
   expect([pause?.action, pause?.node?.name]).toEqual([action, name]);
 });
 
@@ -212,8 +212,8 @@ test.each([
 ])('%j needs no pause', (text) => expect(parsePastedText(text, LIST).lifecycleSteps).toEqual([]));
 
 test('a reply of a replica pauses the run at a master, and REPLICAOF is offered', () => {
-  const { pause } = plan(`${LINK}\n127.0.0.1:6381> info\nrole:slave`, withSentinels());
-  expect(pause).toMatchObject({ before: 1, node: { name: 'n2' }, line: 'REPLICAOF 10.0.0.2 6379' });
+  const { nextPause: pause } = plan(`${LINK}\n127.0.0.1:6381> info\nrole:slave`, withSentinels());
+  expect(pause).toMatchObject({ nextCommandIndex: 1, node: { name: 'n2' }, line: 'REPLICAOF 10.0.0.2 6379' });
 });
 
 test('a switchover leaves two masters, unless the old one follows the new', () => {
@@ -236,7 +236,7 @@ test('a container name that answers with both roles names no server', () => {
   const ask = 'docker exec -it redis-1 redis-cli\n127.0.0.1:6379> info\nrole:';
   const text = `${ask}slave\n${ask}master\ndocker stop redis-1`;
   expect(rows(text, ledBy(0))).toEqual(['n1> info', 'n2> info', 'n0> info']);
-  expect(plan(text, ledBy(0)).pause).toMatchObject({ action: 'stop', node: undefined });
+  expect(plan(text, ledBy(0)).nextPause).toMatchObject({ action: 'stop', node: undefined });
 });
 
 test('what is left at a pause has no command that was only a comment, and no password of a quoted sentence', async () => {

@@ -13,7 +13,7 @@ test('a port in words is a placeholder', () => {
 
 test('a master in several words is pointed out', () => {
   expect(parsePastedText('replicaof your first machine 6379', LIST).skippedLines).toMatchObject([
-    { matters: true },
+    { affectsTopology: true },
   ]);
 });
 

@@ -27,7 +27,11 @@ test('every command goes to the server that the text meant, or is asked about', 
     fc.property(tutorials, (tutorial) => {
       const all = proposals(tutorial);
       // The replicas are alike, so each is the node that its REPLICAOF goes to.
-      const meant = [plan(tutorial.text, topology).commands[0]?.target?.name, all[0]?.node, all[1]?.node];
+      const meant = [
+        plan(tutorial.text, topology).commands[0]?.argumentNode?.name,
+        all[0]?.node,
+        all[1]?.node,
+      ];
       expect(new Set(meant)).toEqual(new Set(['n0', 'n1', 'n2']));
       expect(meant[0]).toBe('n0');
       for (const { server, node } of all) expect([meant[server], undefined]).toContain(node);
@@ -46,7 +50,7 @@ test('two servers never become one node, wherever the paste begins', async () =>
       const { commands, mentionedServers } = plan(rest, topology);
       fc.pre(mentionedServers.length > 0);
       const byNode = new Map<string, number | undefined>();
-      for (const { id, node, remark, caution } of commands) {
+      for (const { id, node, remark, reasonToSkip: caution } of commands) {
         if (!node || caution || remark?.key === 'the text does not say which replica') continue;
         const server = servers[Number.parseInt(id, 10) + skipped];
         expect(byNode.get(node.name) ?? server).toBe(server);

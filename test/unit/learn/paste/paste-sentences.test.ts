@@ -11,7 +11,9 @@ const TYPED = '127.0.0.1:6380> replicaof 127.0.0.1 6379';
 const MONITOR = 'sentinel monitor m 127.0.0.1 6379 2';
 
 const warnings = (text: string): string[] =>
-  parsePastedText(text, LIST).skippedLines.flatMap(({ line, matters }) => (matters ? line : []));
+  parsePastedText(text, LIST).skippedLines.flatMap(({ line, affectsTopology: matters }) =>
+    matters ? line : [],
+  );
 
 test.each([
   [START],

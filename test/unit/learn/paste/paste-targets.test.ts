@@ -34,14 +34,14 @@ describe('a prompt that is opened', () => {
   ])('by %j, which cannot be read, leaves their node to the user', (line) => {
     const text = `redis-cli -p 6380\n${line}\nset a 1`;
     const { commands, mentionedServers } = plan(text, withSentinels());
-    expect(commands).toMatchObject([{ node: undefined, obstacle: { key: 'choose the node for {0}' } }]);
+    expect(commands).toMatchObject([{ node: undefined, whyCannotRun: { key: 'choose the node for {0}' } }]);
     const chosen = { [mentionedServers[0]?.aliases[0] ?? '']: 'n0' };
     expect(rows(text, withSentinels(), { chosenNodeNames: chosen })).toEqual(['n0> set a 1']);
   });
 
   test('in a database that only a shell knows does not get them unasked', () => {
     const [command] = plan('redis-cli -p 6380 -n $DB\nset a 1', withSentinels()).commands;
-    expect([command?.caution?.key, command?.database]).toEqual(['its database is not known', undefined]);
+    expect([command?.reasonToSkip?.key, command?.database]).toEqual(['its database is not known', undefined]);
   });
 });
 
@@ -89,7 +89,7 @@ test.each([
 
 describe('two servers never become one node', () => {
   const nodesOf = (text: string, remembered = {}) =>
-    plan(text, unmet(), { remembered }).servers.map(({ node }) => node?.name);
+    plan(text, unmet(), { rememberedNodeNames: remembered }).servers.map(({ node }) => node?.name);
   const rememberedAfter = (text: string) => nodeNamesToRemember(plan(text, unmet()).servers);
   const meet = (from: number, ...ports: number[]) =>
     ports.map((port) => `redis-cli -p ${from} cluster meet 127.0.0.1 ${port}`).join('\n');
@@ -149,22 +149,22 @@ test.each([
   `eval "redis.call('flushall')" 0`,
   'function flush',
 ])('%s is not ticked in advance', (line) => {
-  expect(rows(`redis-cli -p 6380 set a 1\n127.0.0.1:6380> ${line}`, withSentinels(), { list: LIST })).toEqual(
-    ['n1> set a 1', `n1> ${line} (can delete data)`],
-  );
+  expect(
+    rows(`redis-cli -p 6380 set a 1\n127.0.0.1:6380> ${line}`, withSentinels(), { commandList: LIST }),
+  ).toEqual(['n1> set a 1', `n1> ${line} (can delete data)`]);
 });
 
 test('a shutdown among other commands waits for the user, but not one by itself', () => {
   expect(rows('redis-cli -p 6380 shutdown')).toEqual(['n1> shutdown']);
   expect(plan('redis-cli -p 6380 shutdown\nredis-cli -p 6379 ping', withSentinels())).toMatchObject({
-    pause: { action: 'stop', node: { name: 'n1' } },
+    nextPause: { action: 'stop', node: { name: 'n1' } },
     commands: [{ line: 'ping' }],
   });
 });
 
 test('a file that only shows another way to connect the one replica connects no second one', () => {
   const text = 'In redis.conf:\nreplicaof 127.0.0.1 6379\n127.0.0.1:6380> slaveof 127.0.0.1 6379';
-  const ticked = plan(text, withSentinels()).commands.filter(({ caution }) => !caution);
+  const ticked = plan(text, withSentinels()).commands.filter(({ reasonToSkip: caution }) => !caution);
   expect(ticked.map(({ node }) => node?.name)).toEqual(['n1']);
 });
 
@@ -182,7 +182,7 @@ test('a replica whose file is not shown is connected if the master’s reply lis
     'start cmd /k redis-server.exe redis6002.conf',
     'slave1:ip=127.0.0.1,port=6002,state=online,offset=1,lag=1',
   ].join('\n');
-  const ticked = plan(text, withSentinels()).commands.filter(({ caution }) => !caution);
+  const ticked = plan(text, withSentinels()).commands.filter(({ reasonToSkip: caution }) => !caution);
   expect(ticked.map(({ node }) => node?.name)).toEqual(['n1', 'n2']);
 });
 

@@ -7,15 +7,17 @@ import { LIST, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
 const ticked = (text: string, topology = withSentinels(), list = LIST): string[] =>
-  plan(text, topology, { list }).commands.flatMap(({ isChecked, line }) => (isChecked ? line : []));
+  plan(text, topology, { commandList: list }).commands.flatMap(({ isChecked, line }) =>
+    isChecked ? line : [],
+  );
 
 function questions(text: PastedText): string[] {
   const topology = withSentinels();
-  const review = text.review({
+  const review = text.buildReview({
     topology,
     consoleNode: requireTopologyExists(topology.nodes[0]),
     list: LIST,
-    remembered: {},
+    rememberedNodeNames: {},
   });
   return serversToAskAbout(requireTopologyExists(review)).flatMap(({ aliases }) =>
     aliases.map(formatServerAlias),
@@ -42,7 +44,7 @@ describe('a word that the server does not list', () => {
   test('includes every word if no server has listed its commands', () => {
     const text =
       '127.0.0.1:6379> get a\n$ redis-cli get b\nredis-server --port 6380 --replicaof 127.0.0.1 6379';
-    expect(rows(text, withSentinels(), { list: [] })).toEqual(
+    expect(rows(text, withSentinels(), { commandList: [] })).toEqual(
       Array(3).fill(expect.stringContaining('no node has listed its commands')),
     );
   });
@@ -86,7 +88,7 @@ describe('a line without a prompt', () => {
   ])('is ticked in %j', (text, line) => expect(ticked(text)).toEqual([line]));
 
   test('makes no pause if it may be a sentence', () => {
-    expect(plan('That is how a\nsentinel failover ends\n\nget a', withSentinels()).pause).toBeUndefined();
+    expect(plan('That is how a\nsentinel failover ends\n\nget a', withSentinels()).nextPause).toBeUndefined();
   });
 });
 

@@ -152,13 +152,13 @@ test.each([
   ['./create-cluster start\n./create-cluster create', './create-cluster create'],
   ['然后执行 slaveof 127.0.0.1 6379 命令\nget a', '然后执行'],
 ])('in %j, a left-out line that connects servers is pointed out', (text, line) => {
-  const lines = parsePastedText(text, LIST).skippedLines.filter(({ matters }) => matters);
+  const lines = parsePastedText(text, LIST).skippedLines.filter(({ affectsTopology: matters }) => matters);
   expect(lines.map((one) => one.line)).toEqual([expect.stringContaining(line)]);
 });
 
 test('left-out prose about a line that runs is not pointed out', () => {
   const text = '然后执行 slaveof 127.0.0.1 6379 命令\n127.0.0.1:6380> slaveof 127.0.0.1 6379';
-  expect(parsePastedText(text, LIST).skippedLines).toMatchObject([{ matters: false }]);
+  expect(parsePastedText(text, LIST).skippedLines).toMatchObject([{ affectsTopology: false }]);
 });
 
 test('a replica’s file is not offered to the master when a command has taken the only other node', () => {

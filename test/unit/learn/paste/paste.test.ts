@@ -18,7 +18,7 @@ describe.each([0, 1, 500])('the handout, with our ports higher by %i', (shift) =
       `n1> SLAVEOF ${master}`,
     ]);
     const remembered = nodeNamesToRemember(plan(HANDOUT.replicas, topology).servers);
-    expect(rows(HANDOUT.write, topology, { remembered })).toEqual([
+    expect(rows(HANDOUT.write, topology, { rememberedNodeNames: remembered })).toEqual([
       'n0> set syw gogo',
       'n2> get syw',
       'n1> get syw',
@@ -191,7 +191,7 @@ test('what could only fail here is not ticked', () => {
 
 test('a server without ADDSLOTSRANGE gets the slots one by one', () => {
   const list = LIST.filter(({ name }) => name !== 'CLUSTER ADDSLOTSRANGE');
-  expect(rows('redis-cli cluster addslots $(seq 0 3)', unmet(), { list })).toEqual([
+  expect(rows('redis-cli cluster addslots $(seq 0 3)', unmet(), { commandList: list })).toEqual([
     'n2> cluster addslots 0 1 2 3',
   ]);
 });
@@ -245,7 +245,7 @@ test('a password from the pasted text is pointed out, and is not set unless the 
   ].join('\n');
   const note = 'uses the password from the pasted text';
   const { commands } = plan(text, withSentinels());
-  expect(commands.map(({ caution, remark }) => [caution?.key, remark?.key])).toEqual([
+  expect(commands.map(({ reasonToSkip: caution, remark }) => [caution?.key, remark?.key])).toEqual([
     [note, undefined],
     [note, undefined],
     [undefined, note],

@@ -11,13 +11,13 @@ export function plan(text: string, topology: TopologySnapshot, change: Partial<P
   const setting = {
     topology,
     consoleNode: requireTopologyExists(topology.nodes[2]),
-    list: LIST,
+    commandList: LIST,
     chosenNodeNames: {},
-    remembered: {},
+    rememberedNodeNames: {},
     progress: INITIAL_PASTE_PROGRESS,
     ...change,
   };
-  return planPaste(parsePastedText(text, setting.list), setting);
+  return planPaste(parsePastedText(text, setting.commandList), setting);
 }
 
 /** One for each command and node. */
@@ -26,11 +26,13 @@ export const rows = (
   topology = withSentinels(),
   change: Partial<PasteContext> = {},
 ): string[] =>
-  plan(text, topology, change).commands.flatMap(({ nodes, line, obstacle, caution }) => {
-    const why = caution ?? obstacle;
-    const names = nodes.length > 0 ? nodes.map(({ name }) => name) : ['?'];
-    return names.map((name) => `${name}> ${line}${why ? ` (${render(why)})` : ''}`);
-  });
+  plan(text, topology, change).commands.flatMap(
+    ({ nodes, line, whyCannotRun: obstacle, reasonToSkip: caution }) => {
+      const why = caution ?? obstacle;
+      const names = nodes.length > 0 ? nodes.map(({ name }) => name) : ['?'];
+      return names.map((name) => `${name}> ${line}${why ? ` (${render(why)})` : ''}`);
+    },
+  );
 
 export const reasons = (text: string): string[] =>
   parsePastedText(text, LIST).skippedLines.map(({ why }) => why);

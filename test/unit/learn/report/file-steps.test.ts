@@ -5,8 +5,8 @@ import { render, type Text } from '../../../../src/core/model/text';
 import type { ExercisePlan, ExerciseStep } from '../../../../src/core/stored/exercise-plan';
 import type { ExerciseNote } from '../../../../src/core/stored/exercise-progress';
 import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
-import type { ExerciseAttemptWithTranscript } from '../../../../src/learn/exercises/exercise-work';
-import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import type { ExerciseAttemptWithTranscript } from '../../../../src/learn/exercises/exercise-attempt';
+import { SETUP_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { isSameExercise } from '../../../../src/learn/exercises/results';
 import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import { buildExerciseReport } from '../../../../src/learn/report/exercise-report';
@@ -91,7 +91,7 @@ test('the texts of a file and the student’s name stay text', () => {
 });
 
 test('a copy of a wiring exercise has its own titles, the usual chapter, and the help', () => {
-  const { replication } = WIRING_EXERCISE_BY_SHAPE;
+  const { replication } = SETUP_EXERCISE_BY_SHAPE;
   const copy = {
     ...replication,
     title: 'Lab 1',

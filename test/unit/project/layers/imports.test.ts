@@ -98,7 +98,7 @@ test('a front end changes a topology only through a use case, which locks it and
     imports.has(file) &&
     /\b(assertLockHeld|NodeProvisioner)\b/.test(readText(file)) &&
     !imports.get(file)?.includes('src/core/application.ts');
-  expect(files.filter(isBareOperation)).toContain('src/topologies/start-stop/take-down.ts');
+  expect(files.filter(isBareOperation)).toContain('src/topologies/start-stop/shut-down.ts');
   const ofFrontEnds = importsWhere(
     (file, imported) => /^src\/(ui|cli|api)\//.test(file) && isBareOperation(imported),
   );

@@ -14,7 +14,7 @@ These are the problems that Topology Lab can diagnose, each with its \`kind\` in
 A finding of severity \`info\` changes neither the topology's health nor the exit code of \`status\`. Problems that end by themselves
 within seconds are not reported.`;
 
-const item = ({ id, summary, severities, repairs }: FindingRule): string =>
+const item = ({ id, summary, severities, repairKinds: repairs }: FindingRule): string =>
   `- \`${findingKind({ id })}\`${repairs.length > 0 ? ' ✔' : ''} (${severities.join(', ')}): ${summary}.`;
 
 const section = ([about, rules]: readonly [string, readonly FindingRule[]]): string =>

@@ -6,7 +6,7 @@ import {
   topologyCapabilities,
 } from '../../../../src/core/model/capabilities';
 import type { Finding } from '../../../../src/core/model/rules/rule';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { type TreeRow, topologyRow } from '../../../../src/ui/core/tree/topology-rows';
@@ -151,7 +151,7 @@ describe('commands', () => {
 const wordsOfNodes = new Set(
   (['running', 'paused', 'restarting', 'exited'] as const).flatMap((state) =>
     (['master', 'replica', 'sentinel'] as const).flatMap((role) => {
-      const node = observed(0, { kind: 'unreachable', reason: 'auth' } as NodeAnswer, {
+      const node = observed(0, { kind: 'unreachable', reason: 'auth' } as PollResult, {
         container: { state },
       });
       const ours = topology('cluster', [node]);
@@ -175,7 +175,7 @@ const locked: TopologySnapshot = {
   origin: 'discovered',
   nodes: [
     ...busiest.nodes,
-    observed(2, { kind: 'unreachable', reason: 'auth', cause: 'NOAUTH' } as NodeAnswer),
+    observed(2, { kind: 'unreachable', reason: 'auth', cause: 'NOAUTH' } as PollResult),
   ],
 };
 const repairable = { nodes: [], remedy: { kind: 'action' }, what: text('x'), severity: 'error' };
@@ -195,7 +195,7 @@ const EVERYDAY = /\.(startAll|stopAll|failover|reshard)$/;
 const MENUS: [what: string, menu: string, keys: Record<string, string>][] = [
   ...[busiest, { ...busiest, origin: 'discovered' } as const, locked].flatMap((one) =>
     withChildren(topologyRow(one, [repairable as unknown as Finding])).map(
-      ({ view: { label, context } }): (typeof MENUS)[number] => [
+      ({ appearance: { label, context } }): (typeof MENUS)[number] => [
         `the row of ${label}, ${one.origin}`,
         'view/item/context',
         { view: 'redisTopologyLab.topologies', viewItem: context },
@@ -292,7 +292,7 @@ describe('menus', () => {
   ])('have the everyday actions on a cluster at the top level: %s', (_, menu, isInline, everyday) => {
     const keys = new Map([
       ['view', 'redisTopologyLab.topologies'],
-      ['viewItem', topologyRow(busiest).view.context],
+      ['viewItem', topologyRow(busiest).appearance.context],
       ['webviewId', 'redisTopologyLab.dashboard'],
       ['redisCan', IN_MORE_MENU],
     ]);

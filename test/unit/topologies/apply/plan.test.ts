@@ -29,7 +29,7 @@ const slots: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] 
 const cluster: TopologySnapshot = {
   ...topology('cluster', [
     observed(0, master(1, [[2, 1]], view('a', slots, { c: 'a' }))),
-    observed(1, master(1, [], view('b', slots, { c: 'a' })), { shard: 1, intended: 'master' }),
+    observed(1, master(1, [], view('b', slots, { c: 'a' })), { shard: 1, intendedRole: 'master' }),
     observed(2, replica(0, 'up', view('c', slots, { c: 'a' }), 1)),
   ]),
   spec: spec('cluster', { masters: 2, firstPort: 7100, extraConfig: ['hz 20', 'timeout 5'] }),
@@ -38,25 +38,27 @@ const cluster: TopologySnapshot = {
 /** Each master has 60 MB of data, and a limit of 100 MB. */
 function plan(fields: TopologyFields, wanted: Record<string, number> = {}, snapshot = cluster): ApplyPlan {
   const memory = {
-    used: 60 * MB,
+    usedBytes: 60 * MB,
     data: 60 * MB,
-    limit: 100 * MB,
+    maxmemoryBytes: 100 * MB,
     evictionPolicy: 'allkeys-lru',
     evictedKeys: 0,
   };
-  const values = new Map(Object.entries({ maxmemory: String(memory.limit), 'min-replicas-to-write': '0' }));
+  const values = new Map(
+    Object.entries({ maxmemory: String(memory.maxmemoryBytes), 'min-replicas-to-write': '0' }),
+  );
   return planApply(
     {
       topology: snapshot,
       data: [values],
-      sentinels: [],
-      memory: new Map(Object.entries({ n0: memory, n1: memory })),
+      sentinelSettings: [],
+      memoryByMaster: new Map(Object.entries({ n0: memory, n1: memory })),
     },
     resolveApplyGoal(snapshot, { fields, omitted: 'keep' }),
     Object.entries(wanted).map(([name, value]) => ({
       name,
-      lines: [],
-      value: String(value),
+      configLines: [],
+      configGetValue: String(value),
       canChangeAtRuntime: true,
     })),
   );
@@ -74,10 +76,13 @@ test('an omitted image, other ports and reformatted lines are no difference, als
     firstPort: 7000,
     extraConfig: ['# idle', 'TIMEOUT  "5"', 'hz 20'],
   };
-  const nodes = cluster.nodes.map((node) => ({ ...node, answer: { kind: 'notRunning', since: 0 } as const }));
+  const nodes = cluster.nodes.map((node) => ({
+    ...node,
+    pollResult: { kind: 'notRunning', since: 0 } as const,
+  }));
   expect(specDifferences({ ...cluster, nodes }, { fields, omitted: 'default' })).toEqual([]);
   expect(specDifferences(cluster, { fields, omitted: 'default' })).toEqual([
-    { field: 'replicasPerMaster', from: '1, 0', to: '1', inPlace: true },
+    { field: 'replicasPerMaster', from: '1, 0', to: '1', canChangeInPlace: true },
   ]);
   expect(() => plan({ masters: 3 }, {}, { ...cluster, nodes })).toThrow('while n0 is not responding');
 });

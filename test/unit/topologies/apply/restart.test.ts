@@ -8,13 +8,13 @@ import {
 } from '../../../../src/topologies/servers/trial-server';
 
 const redis = (major: number, minor: number, module: string): ImageTraits => ({
-  server: { product: 'redis', major, minor, full: '' },
+  serverVersion: { product: 'redis', major, minor, full: '' },
   modulePaths: [module],
   moduleConf: `loadmodule ${module}\n`,
 });
 
 test('a change removes a setting under each of its names, and adds its lines once', () => {
-  const change = { remove: ['slave-priority'], add: ['rename-command KEYS ""'] };
+  const change = { directivesToRemove: ['slave-priority'], linesToAdd: ['rename-command KEYS ""'] };
   const once = applyConfigChange('port 1\nreplica-priority 5\nSLAVE-PRIORITY 6\n', change);
   expect(once).toBe('port 1\nrename-command KEYS ""\n');
   expect(applyConfigChange(once, change)).toBe(once);

@@ -12,7 +12,7 @@ function listOf(stream: string, hasExpiredKeys = true) {
   for (const [i, line] of stream.split(', ').entries()) {
     const words = line.split(' ');
     list.add(
-      { name: (words[0] ?? '').toUpperCase(), length: words.length, argAt: (at) => words[at] ?? '' },
+      { name: (words[0] ?? '').toUpperCase(), argCount: words.length, argAt: (at) => words[at] ?? '' },
       i,
     );
   }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { decodeSnapshotHeader } from '../../../../src/topologies/data-files/decode-snapshot';
+import { decodeRdbHeader } from '../../../../src/topologies/data-files/decode-snapshot';
 
 const snapshotOf = (data: Buffer): Buffer => Buffer.concat([Buffer.from('VALKEY080'), data]);
 
@@ -24,21 +24,19 @@ test.each([
     zstdCompressSync('another frame'),
   ]) {
     const read = Buffer.concat([file, rest]).subarray(0, 136 * 1024);
-    expect(await decodeSnapshotHeader(read)).toEqual({ bytes: snapshot.subarray(0, 2048) });
+    expect(await decodeRdbHeader(read)).toEqual({ bytes: snapshot.subarray(0, 2048) });
   }
   for (const length of [12, 14, 30])
-    expect((await decodeSnapshotHeader(file.subarray(0, length))).whyUnreadable).toContain(
-      'truncated or damaged',
-    );
+    expect((await decodeRdbHeader(file.subarray(0, length))).whyUnreadable).toContain('truncated or damaged');
 });
 
 test('the checksum of a zstd snapshot is left to the server', async () => {
   const snapshot = snapshotOf(randomBytes(200));
   const file = compressed(snapshot);
-  expect(await decodeSnapshotHeader(file.fill(0, file.length - 4))).toEqual({ bytes: snapshot });
+  expect(await decodeRdbHeader(file.fill(0, file.length - 4))).toEqual({ bytes: snapshot });
 });
 
 test('a damaged block of zstd makes the beginning unknown', async () => {
   const file = compressed(snapshotOf(Buffer.from(randomBytes(5000).toString('hex'))));
-  expect((await decodeSnapshotHeader(file.fill(0xff, 20))).whyUnreadable).toContain('truncated or damaged');
+  expect((await decodeRdbHeader(file.fill(0xff, 20))).whyUnreadable).toContain('truncated or damaged');
 });

@@ -18,7 +18,7 @@ const backup: Backup = {
 test('backups stay in the tree without topologies, unless the welcome text has to explain the engine', () => {
   const sessions = sessionsWith();
   const { store } = sessions.main.monitor;
-  const labels = (): string[] => buildTopLevelRows(sessions).map(({ view }) => view.label);
+  const labels = (): string[] => buildTopLevelRows(sessions).map(({ appearance: view }) => view.label);
   store.setEngineStatus({ kind: 'ready', name: 'default', version: '28' });
   expect(labels()).toEqual([]);
   store.setBackups([backup]);
@@ -34,7 +34,7 @@ test('the row of a backup of one shard says so, and a click compares it', () => 
   store.setEngineStatus({ kind: 'ready', name: 'default', version: '28' });
   const shards = [{ node: 'shop-7000', file: 'dump.rdb', keys: 5, bytes: 1 }];
   store.setBackups([{ ...backup, shape: 'cluster', shards, clusterShards: 3 }]);
-  expect(buildTopLevelRows(sessions).at(-1)?.children[0]?.view).toMatchObject({
+  expect(buildTopLevelRows(sessions).at(-1)?.children[0]?.appearance).toMatchObject({
     description: 'of one shard of shop · 5 keys',
     click: { command: 'redisTopologyLab.compareBackup' },
   });
@@ -53,7 +53,7 @@ test('a backup that is named after its topology does not repeat the name', () =>
   expect(
     buildTopLevelRows(sessions)
       .at(-1)
-      ?.children?.map(({ view }) => view.description),
+      ?.children?.map(({ appearance: view }) => view.description),
   ).toEqual(['of shop · 0 keys', '0 keys']);
   sessions.dispose();
 });

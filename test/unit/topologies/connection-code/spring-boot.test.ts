@@ -27,9 +27,9 @@ test.each<[Partial<ConnectionInfo>, string[]]>([
   [{}, ['host=a', 'port=1']],
   [{ isMasterEndpoint: true, tls: true }, ['host=a', 'port=1', 'ssl.bundle=redis', 'timeout=2s']],
   [{ shape: 'cluster' }, ['cluster.nodes=a:1,b:2', 'lettuce.cluster.refresh.period=5s', 'timeout=2s']],
-  [{ shape: 'sentinel', password: true }, [...SENTINELS, PASSWORD, ...FOLLOWING]],
+  [{ shape: 'sentinel', requiresPassword: true }, [...SENTINELS, PASSWORD, ...FOLLOWING]],
   [
-    { shape: 'sentinel', password: true, user: 'app' },
+    { shape: 'sentinel', requiresPassword: true, user: 'app' },
     [...SENTINELS, 'username=app', PASSWORD, 'sentinel.username=app', `sentinel.${PASSWORD}`, ...FOLLOWING],
   ],
 ])('a connection with %j gets the matching Spring Boot properties', (changes, expected) => {
@@ -39,7 +39,7 @@ test.each<[Partial<ConnectionInfo>, string[]]>([
 test.each<[Partial<ConnectionInfo>, string]>([
   [{ tls: true }, `\nspring.ssl.bundle.pem.redis.truststore.certificate=file:\${REDIS_CA_FILE}\n`],
   [{ isMasterEndpoint: true }, '# AutoCloseable redisWatchdog('],
-  [{ natMap: [{ inside: a, outside: b }] }, 'no property maps them'],
+  [{ natMap: [{ announced: a, reachable: b }] }, 'no property maps them'],
 ])('only %j adds %j', (changes, words) => {
   expect(codeFor(changes)).toContain(words);
   expect(codeFor({})).not.toContain(words);

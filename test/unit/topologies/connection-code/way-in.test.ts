@@ -13,8 +13,10 @@ const FAR = 'ssh://me@far.example:2222';
 function cluster(engine: string, publishedOn: string, announced?: string): TopologySnapshot {
   const seen = view('a', { a: [[0, 16383]] });
   const peers = seen?.peers.map((peer) => ({ ...peer, hostname: announced })) ?? [];
-  const node = observed(0, master(1, [], seen && { ...seen, peers }), { container: { publishedOn } });
-  return { ...topology('cluster', [node]), engine };
+  const node = observed(0, master(1, [], seen && { ...seen, peers }), {
+    container: { publishedHostIp: publishedOn },
+  });
+  return { ...topology('cluster', [node]), engineId: engine };
 }
 
 const INSIDE = { host: '10.0.0.2', port: 6379 };
@@ -31,37 +33,41 @@ test.each([
   (engine, publishedOn, host, onlyOn) => {
     const info = buildConnectionInfo(cluster(engine, publishedOn), 'host', false);
     const outside = { host, port: 6379 };
-    expect(info).toMatchObject({ nodes: [outside], natMap: [{ inside: INSIDE, outside }], onlyOn });
+    expect(info).toMatchObject({
+      nodes: [outside],
+      natMap: [{ announced: INSIDE, reachable: outside }],
+      onlyOnMachine: onlyOn,
+    });
   },
 );
 
 test('a client in a container needs no map and no machine’s name, wherever the engine is', () => {
   const info = buildConnectionInfo(cluster(FAR, '127.0.0.1'), 'containers', false);
-  expect(info).toMatchObject({ nodes: [INSIDE], natMap: [], onlyOn: undefined });
+  expect(info).toMatchObject({ nodes: [INSIDE], natMap: [], onlyOnMachine: undefined });
 });
 
 test('nodes that announce their machine’s own address need a map for clients elsewhere only', () => {
   expect(buildConnectionInfo(cluster(HERE, '0.0.0.0', '127.0.0.1'), 'host', false).natMap).toEqual([]);
   const [entry] = buildConnectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false).natMap;
   expect(entry).toEqual({
-    inside: { host: '127.0.0.1', port: 6379 },
-    outside: { host: 'far.example', port: 6379 },
+    announced: { host: '127.0.0.1', port: 6379 },
+    reachable: { host: 'far.example', port: 6379 },
   });
 });
 
 function sentinels(engine: string): ConnectionInfo {
   const nodes = [
-    observed(0, master(), { container: { publishedOn: '0.0.0.0' } }),
-    observed(1, sentinel(), { intended: 'sentinel', port: 26379, container: { publishedPort: 26379 } }),
+    observed(0, master(), { container: { publishedHostIp: '0.0.0.0' } }),
+    observed(1, sentinel(), { intendedRole: 'sentinel', port: 26379, container: { publishedPort: 26379 } }),
   ];
-  return buildConnectionInfo({ ...topology('sentinel', nodes), engine }, 'host', false);
+  return buildConnectionInfo({ ...topology('sentinel', nodes), engineId: engine }, 'host', false);
 }
 
 test('code for every client names the engine’s machine where its ports are, and never this one', () => {
   const ways = [buildConnectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false), sentinels(FAR)];
   for (const info of ways)
-    for (const { name, code } of CONNECTION_CODE_GENERATORS) {
-      const inMap = new Set(info.natMap.map(({ inside }) => inside.host));
+    for (const { name, generateCode: code } of CONNECTION_CODE_GENERATORS) {
+      const inMap = new Set(info.natMap.map(({ announced: inside }) => inside.host));
       const written = code(info);
       expect(written, name).toContain('far.example');
       // 127.0.0.1 stands in maps as what servers say, and nowhere else.
@@ -78,9 +84,11 @@ test('an IPv6 address stands in brackets where a port follows it', () => {
 });
 
 test('StackExchange.Redis code uses DnsEndPoint for a host name, and IPEndPoint for an address', () => {
-  const csharp = CONNECTION_CODE_GENERATORS.find(({ language }) => language === 'csharp');
-  expect(csharp?.code(sentinels(FAR))).toContain('new DnsEndPoint("far.example", 6379)');
-  expect(csharp?.code(sentinels(HERE))).toContain('new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)');
+  const csharp = CONNECTION_CODE_GENERATORS.find(({ languageId: language }) => language === 'csharp');
+  expect(csharp?.generateCode(sentinels(FAR))).toContain('new DnsEndPoint("far.example", 6379)');
+  expect(csharp?.generateCode(sentinels(HERE))).toContain(
+    'new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)',
+  );
 });
 
 test.each(['replication', 'sentinel', 'cluster'] as const)(
@@ -90,7 +98,7 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
     const codeFor = (appRights: 'readOnly' | 'readWrite') => {
       const spec = { ...defaultSpec(shape, 't', 'redis:8.0'), auth: 'users', appRights } as Spec;
       const info = buildConnectionInfo({ ...found, spec }, 'host', true);
-      return CONNECTION_CODE_GENERATORS.map(({ code }) => code(info)).join('\n');
+      return CONNECTION_CODE_GENERATORS.map(({ generateCode: code }) => code(info)).join('\n');
     };
     const writes = /hello|\bwait\(/;
     expect(codeFor('readWrite')).toMatch(writes);
@@ -100,9 +108,11 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
 
 test('StackExchange.Redis gets the containers’ addresses mapped even if nodes announce 127.0.0.1', () => {
   const info = buildConnectionInfo(cluster(HERE, '127.0.0.1', '127.0.0.1'), 'host', false);
-  const mapping = CONNECTION_CODE_GENERATORS.filter(({ code }) => code(info).includes('10.0.0.2'));
-  expect(mapping.map(({ language }) => language)).toEqual(['csharp']);
-  expect(mapping[0]?.code(info)).toContain(
+  const mapping = CONNECTION_CODE_GENERATORS.filter(({ generateCode: code }) =>
+    code(info).includes('10.0.0.2'),
+  );
+  expect(mapping.map(({ languageId: language }) => language)).toEqual(['csharp']);
+  expect(mapping[0]?.generateCode(info)).toContain(
     '["10.0.0.2:6379"] = new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)',
   );
 });

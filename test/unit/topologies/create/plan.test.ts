@@ -15,7 +15,7 @@ const plan = (shape: TopologyShape, changes: object = {}, secrets = {}) => {
     id: 'abcdef0123456789',
     spec: { ...defaultSpec(shape, 'orders', 'redis:8.0'), ...changes },
     secrets,
-    server,
+    serverVersion: server,
     addresses,
     randomId: () => String(++n).padStart(40, '0'),
   });
@@ -50,7 +50,7 @@ describe('planTopology', () => {
       id: 'i',
       spec: defaultSpec('cluster', 'o', 'x'),
       secrets: {},
-      server,
+      serverVersion: server,
       addresses: ['1'],
       randomId: () => '0',
     };

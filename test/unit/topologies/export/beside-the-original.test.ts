@@ -7,7 +7,7 @@ import { generateShellScript } from '../../../../src/topologies/export/shell-scr
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
-const beside = { server, password: false };
+const beside = { serverVersion: server, requiresPassword: false };
 
 test('several servers in one container become a service each', () => {
   const inOne = (i: number) => ({
@@ -35,14 +35,14 @@ test('a cluster on other ports listens on them inside as well, and is named afte
   const slots: Record<string, SlotRange[]> = { a: [[0, 5460]], b: [[5461, 10922]], c: [[10923, 16383]] };
   const nodes = ['a', 'b', 'c'].map((id, i) =>
     observed(i, master(100, [], view(id, slots)), {
-      intended: 'master',
+      intendedRole: 'master',
       shard: i,
       port: 7000 + i,
       container: { name: `t-${7000 + i}`, publishedPort: 7000 + i },
     }),
   );
   const ports = new Map([7000, 7001, 7002].map((port) => [port, port + 3]));
-  const made = buildExportBlueprint(topology('cluster', nodes), { ...beside, ports });
+  const made = buildExportBlueprint(topology('cluster', nodes), { ...beside, publishedPortMap: ports });
   expect(made.nodes.map(({ name, port, publishedPort }) => [name, port, publishedPort])).toEqual([
     ['t-7003', 7003, 7003],
     ['t-7004', 7004, 7004],
@@ -75,6 +75,6 @@ test.each([
     [200, 16383],
   ];
   const cluster = topology('cluster', [observed(0, master(100, [], view('a', { a: slots })))]);
-  const made = buildExportBlueprint(cluster, { ...beside, server: { ...server, major, minor } });
+  const made = buildExportBlueprint(cluster, { ...beside, serverVersion: { ...server, major, minor } });
   expect(generateShellScript(made, render)).toContain(`${command}\n`);
 });

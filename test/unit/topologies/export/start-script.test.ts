@@ -12,8 +12,8 @@ const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 
 test('an exported node starts with its configuration, also if its image has no entry point', () => {
   const made = buildExportBlueprint(topology('replication', [observed(0, master())]), {
-    server,
-    password: false,
+    serverVersion: server,
+    requiresPassword: false,
   });
   const files = composeExportFiles(made, undefined, () => '', undefined);
   const script = files.find(({ path }) => path === 'start.sh')?.content ?? '';

@@ -17,7 +17,7 @@ function cluster(clients: ClusterSpec['clients'], announced: string | undefined)
     const seen = view(['a', 'b', 'c'][i] ?? '', { a: [[0, 5460]], b: [[5461, 10922]], c: [[10923, 16383]] });
     const peers = seen?.peers.map((peer) => ({ ...peer, hostname: announced }));
     return observed(i, master(100, [], seen && { ...seen, peers: peers ?? [] }), {
-      intended: 'master',
+      intendedRole: 'master',
       shard: i,
     });
   });
@@ -27,7 +27,7 @@ function cluster(clients: ClusterSpec['clients'], announced: string | undefined)
 
 /** Both forms of an export as text. */
 function exported(snapshot: TopologySnapshot): { made: ExportBlueprint; compose: string; script: string } {
-  const made = buildExportBlueprint(snapshot, { server, password: false });
+  const made = buildExportBlueprint(snapshot, { serverVersion: server, requiresPassword: false });
   const files = composeExportFiles(made, undefined, () => 'f'.repeat(40), undefined);
   return { made, compose: files.map((f) => f.content).join('\n'), script: generateShellScript(made, render) };
 }

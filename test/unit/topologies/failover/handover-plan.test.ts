@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeAnswer } from '../../../../src/core/model/snapshot';
+import type { PollResult } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
 import type { RoleSwitchPlan } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
@@ -8,7 +8,7 @@ import { master, observed, replica, sentinel, topology, view } from '../../../fi
 const said = (texts: readonly Text[]) => texts.map((t) => render(t));
 const gone = { kind: 'notRunning', since: 1 } as const;
 const exited = { container: { state: 'exited' } } as const;
-const ofVersion = (answer: NodeAnswer, version: string): NodeAnswer =>
+const ofVersion = (answer: PollResult, version: string): PollResult =>
   answer.kind === 'data' ? { ...answer, server: { ...answer.server, version } } : answer;
 const planned = (plan: ReturnType<typeof planFailover>): RoleSwitchPlan => {
   if (plan.kind !== 'failover') throw new Error(render(plan.why));
@@ -16,7 +16,7 @@ const planned = (plan: ReturnType<typeof planFailover>): RoleSwitchPlan => {
 };
 
 describe('replication', () => {
-  const behind = (offset1: number, offset2: number, answer: NodeAnswer = replica(0)) =>
+  const behind = (offset1: number, offset2: number, answer: PollResult = replica(0)) =>
     topology('replication', [
       observed(
         0,
@@ -76,10 +76,13 @@ describe('replication', () => {
       return {
         ...t,
         nodes: t.nodes.map((n) =>
-          n.name === name && n.answer.kind === 'data'
+          n.name === name && n.pollResult.kind === 'data'
             ? {
                 ...n,
-                answer: { ...n.answer, replication: { ...n.answer.replication, priority: 0 } } as NodeAnswer,
+                pollResult: {
+                  ...n.pollResult,
+                  replication: { ...n.pollResult.replication, priority: 0 },
+                } as PollResult,
               }
             : n,
         ),
@@ -173,13 +176,13 @@ describe('sentinel', () => {
     port: 26379 + n,
     runId: `s${n}`,
     flags: ['sentinel'],
-    lastHelloMs: 500,
+    msSinceLastHello: 500,
   }));
-  const group = (...views: NodeAnswer[]) =>
+  const group = (...views: PollResult[]) =>
     topology('sentinel', [
       observed(0, master(100, [[1, 100]])),
       observed(1, replica(0)),
-      ...views.map((v, i) => observed(2 + i, v, { intended: 'sentinel', shard: undefined })),
+      ...views.map((v, i) => observed(2 + i, v, { intendedRole: 'sentinel', shard: undefined })),
     ]);
 
   test('the sentinels vote and are told while writes are held', () => {
@@ -218,17 +221,17 @@ describe('cluster', () => {
     [number, number][]
   >;
   const of = { d: 'a' };
-  const cluster = (a: NodeAnswer, b: NodeAnswer, c: NodeAnswer) =>
+  const cluster = (a: PollResult, b: PollResult, c: PollResult) =>
     topology('cluster', [
       observed(0, a, a.kind === 'data' ? {} : exited),
       observed(1, replica(0, 'up', view('d', owners, of)), { shard: 0 }),
-      observed(2, b, { intended: 'master', shard: 1 }),
-      observed(3, c, { intended: 'master', shard: 2 }),
+      observed(2, b, { intendedRole: 'master', shard: 1 }),
+      observed(3, c, { intendedRole: 'master', shard: 2 }),
     ]);
   const [a, b, c] = ['a', 'b', 'c'].map((me) => master(1, [[1, 1]], view(me, owners, of))) as [
-    NodeAnswer,
-    NodeAnswer,
-    NodeAnswer,
+    PollResult,
+    PollResult,
+    PollResult,
   ];
 
   test('a failover uses CLUSTER FAILOVER, and the server pauses the writes', () => {

@@ -12,13 +12,13 @@ function actor(
   answer: (command: string) => string,
 ): FailoverNode & { readonly sent: string[] } {
   const sent: string[] = [];
-  const connection: Pick<NodeConnection, 'run' | 'runAll' | 'batch'> = {
-    runAll: NodeConnection.prototype.runAll,
+  const connection: Pick<NodeConnection, 'run' | 'runAllOrThrow' | 'runAllSettled'> = {
+    runAllOrThrow: NodeConnection.prototype.runAllOrThrow,
     async run(args): Promise<RedisReply> {
       sent.push(args.join(' '));
       return answer(args.join(' '));
     },
-    async batch(commands) {
+    async runAllSettled(commands) {
       return commands.map((c) => {
         sent.push(c.join(' '));
         return answer(c.join(' '));
@@ -35,7 +35,7 @@ function actor(
     port: 1,
     connection: connection as NodeConnection,
     readExitReason: async () => undefined,
-    sendUnderLock: connection.batch,
+    sendUnderLock: connection.runAllSettled,
     ref: { id: name, name, ip: '10.0.0.2', port: 1 },
   };
 }

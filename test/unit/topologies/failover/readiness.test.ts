@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { parseAclList } from '../../../../src/core/model/config/server-settings';
 import { render } from '../../../../src/core/model/text';
 import {
-  describeAccessLosses,
-  type FailoverParticipant,
+  describeClientsLosingAccess,
+  type FailoverNodeSettings,
   findReplicationProblem,
 } from '../../../../src/topologies/failover/readiness';
 
@@ -11,7 +11,7 @@ const server = (
   config: Record<string, string>,
   rules = 'on nopass ~* +@all',
   version = '8.0.2',
-): FailoverParticipant => ({
+): FailoverNodeSettings => ({
   name: 'a',
   info: new Map([['redis_version', version]]),
   config: new Map(Object.entries({ port: '6379', bind: '* -::*', ...config })),
@@ -45,6 +45,6 @@ test.each([
   ['off #1 ~* +@all', '8.0.2', 1],
 ])('with "%s" on a new master of version %s, %i users lose access', (rules, version, count) => {
   expect(
-    describeAccessLosses(server({}, 'on #1 ~a:* -@all +get +set'), server({}, rules, version)),
+    describeClientsLosingAccess(server({}, 'on #1 ~a:* -@all +get +set'), server({}, rules, version)),
   ).toHaveLength(count);
 });

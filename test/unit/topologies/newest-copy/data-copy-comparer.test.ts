@@ -4,7 +4,7 @@ import { DataCopyComparer } from '../../../../src/topologies/newest-copy/data-co
 import {
   type DataComparisonResult,
   type ShardMember,
-  shardQuestionKey,
+  shardFactRequestKey,
 } from '../../../../src/topologies/newest-copy/shard';
 import { pickOne, randomNumbers } from '../../../lab/random';
 
@@ -16,17 +16,17 @@ test('of two generated copies, at most one is ahead of the other', () => {
   const member = (id: string, other: string): ShardMember => ({
     id,
     state: pick('running', 'stopped'),
-    follows: pick(undefined, other),
-    masterUntil: time(),
-    copy: {
+    masterId: pick(undefined, other),
+    exitedAsMasterAt: time(),
+    dataCopy: {
       ...UNKNOWN_DATA_COPY,
       kind: pick('whole', 'cutShort', 'stale'),
       content: pick('data', 'data', 'unknown', 'empty', 'blank'),
       reaches: positions(),
       endsAt: positions(),
-      hints: {
+      recencyHints: {
         changedAt: time(),
-        linkedUntil: time(),
+        lastMasterContactAt: time(),
         isTimeOfWrite: pick(true, false),
         isAppendOnly: pick(true, false),
         hasReplicated: pick(true, false),
@@ -38,10 +38,10 @@ test('of two generated copies, at most one is ahead of the other', () => {
     const [a, b] = [member('a', 'b'), member('b', 'a')];
     const answers = new Map<string, DataComparisonResult>();
     for (const about of ['equal', 'commands', 'keys'] as const) {
-      answers.set(shardQuestionKey({ about, node: 'a', of: 'b' }), pick(true, false));
-      answers.set(shardQuestionKey({ about, node: 'b', of: 'a' }), pick(true, false));
+      answers.set(shardFactRequestKey({ aspect: about, node: 'a', otherNode: 'b' }), pick(true, false));
+      answers.set(shardFactRequestKey({ aspect: about, node: 'b', otherNode: 'a' }), pick(true, false));
     }
-    const order = new DataCopyComparer({ members: [a, b], answers });
+    const order = new DataCopyComparer({ members: [a, b], comparisonResults: answers });
     const ahead = [order.isPreferredOver(a, b), order.isPreferredOver(b, a)].filter(Boolean).length;
     if (ahead > 1) expect.fail(`Each is ahead: ${JSON.stringify([a, b, [...answers]])}`);
     ordered += ahead;

@@ -6,13 +6,13 @@ import type { ShardAction } from '../../../../src/topologies/newest-copy/decisio
 import {
   type DataComparisonResult,
   type ShardMember,
-  shardQuestionKey,
+  shardFactRequestKey,
 } from '../../../../src/topologies/newest-copy/shard';
 
 const hints = {
   changedAt: undefined,
   isTimeOfWrite: false,
-  linkedUntil: undefined,
+  lastMasterContactAt: undefined,
   isAppendOnly: false,
   hasReplicated: false,
 };
@@ -20,21 +20,21 @@ const copy = (content: DataCopy['content'], kind: DataCopy['kind'] = 'whole'): D
   ...UNKNOWN_DATA_COPY,
   kind,
   content,
-  keys: content === 'data' || content === 'unknown' ? 10 : 0,
-  hints,
+  keyCount: content === 'data' || content === 'unknown' ? 10 : 0,
+  recencyHints: hints,
 });
 const master = (more: Partial<ShardMember> = {}): ShardMember => ({
   id: 'm',
   state: 'running',
-  copy: copy('data'),
-  follows: undefined,
-  afterStop: { keepsData: false, follows: undefined },
+  dataCopy: copy('data'),
+  masterId: undefined,
+  afterStop: { keepsData: false, masterId: undefined },
   ...more,
 });
-const replica = (more: Partial<ShardMember> = {}) => master({ id: 'r', follows: 'm', ...more });
-const silent = { state: 'silent', copy: UNKNOWN_DATA_COPY, follows: undefined } as const;
-const wiped = { state: 'stopped', copy: copy('blank', 'stale') } as const;
-const saves = { afterStop: { keepsData: true, follows: undefined } };
+const replica = (more: Partial<ShardMember> = {}) => master({ id: 'r', masterId: 'm', ...more });
+const silent = { state: 'silent', dataCopy: UNKNOWN_DATA_COPY, masterId: undefined } as const;
+const wiped = { state: 'stopped', dataCopy: copy('blank', 'stale') } as const;
+const saves = { afterStop: { keepsData: true, masterId: undefined } };
 
 /** No comparison finds anything in common. */
 const outcome = (kind: ShardAction['kind'], node: string, ...members: ShardMember[]): string[] =>
@@ -51,10 +51,10 @@ function outcomeIf(
   const shard = {
     shape: 'sentinel',
     members,
-    named: 'm',
-    isWatched: true,
+    reportedMasterId: 'm',
+    hasRunningVoters: true,
     savesRoles: true,
-    answers,
+    comparisonResults: answers,
   } as const;
   for (;;) {
     const decision = decideShardAction(shard, {
@@ -63,22 +63,24 @@ function outcomeIf(
       nodes: [node],
       acceptsLoss: false,
     } as ShardAction);
-    if (!('question' in decision))
+    if (!('factRequest' in decision))
       return [...decision.losses, ...decision.steps].map((one) => `${one.kind} ${one.node}`);
-    const key = shardQuestionKey(decision.question);
+    const key = shardFactRequestKey(decision.factRequest);
     answers.set(key, found.includes(`${key}: alike`) ? 'alike' : found.includes(key));
   }
 }
 
 test('a node that runs but does not respond may have the only copy of the data', () => {
   expect(outcome('restart', 'm', master(silent), replica(wiped))).toEqual(['dropped m']);
-  expect(outcome('restart', 'm', master(silent), replica({ copy: copy('blank') }))).toEqual(['dropped m']);
+  expect(outcome('restart', 'm', master(silent), replica({ dataCopy: copy('blank') }))).toEqual([
+    'dropped m',
+  ]);
   expect(outcome('restart', 'm', master(silent), replica())).toEqual(['dropped m']);
   expect(outcome('restart', 'r', master(), replica(silent))).toEqual([]);
 });
 
 test('a node without keys has nothing to lose', () => {
-  expect(outcome('restart', 'm', master({ copy: copy('empty') }), replica(wiped))).toEqual([]);
+  expect(outcome('restart', 'm', master({ dataCopy: copy('empty') }), replica(wiped))).toEqual([]);
   expect(outcome('restart', 'm', master(), replica(wiped))).toEqual(['dropped m']);
 });
 
@@ -88,23 +90,23 @@ test('a replica that does not respond is not counted on, and not overwritten', (
 });
 
 test('a replica with all keys is held back if it does not know of open slots', () => {
-  const blank = { copy: copy('blank') };
+  const blank = { dataCopy: copy('blank') };
   expect(outcome('stop', 'm', master({ ...saves, ...blank }), replica(blank))).toEqual(['trust r']);
   expect(
-    outcome('stop', 'm', master({ ...saves, ...blank }), replica({ ...blank, isUnfit: true })),
+    outcome('stop', 'm', master({ ...saves, ...blank }), replica({ ...blank, cannotReplaceMaster: true })),
   ).toContain('hold r');
 });
 
 test('without logs, a replica that differs is held back at a stop, and backed up at its start', () => {
   expect(outcome('stop', 'm', master(saves), replica())).toEqual(['hold r']);
-  expect(outcome('start', 'r', master(), replica({ state: 'stopped', copy: copy('unknown') }))).toEqual([
+  expect(outcome('start', 'r', master(), replica({ state: 'stopped', dataCopy: copy('unknown') }))).toEqual([
     'backUp r',
   ]);
 });
 
 const stopped = (more: Partial<DataCopy> = {}): Partial<ShardMember> => ({
   state: 'stopped',
-  copy: { ...copy('unknown'), ...more },
+  dataCopy: { ...copy('unknown'), ...more },
 });
 
 test('a hint lets no copy go without a backup, but equal contents do', () => {
@@ -114,13 +116,13 @@ test('a hint lets no copy go without a backup, but equal contents do', () => {
 });
 
 test('without a proof, a replica waits for the last master, unless their contents are equal', () => {
-  const members = [master({ ...stopped(), masterUntil: 1 }), replica(stopped())];
+  const members = [master({ ...stopped(), exitedAsMasterAt: 1 }), replica(stopped())];
   expect(outcomeIf(['keys r m', 'commands r m'], 'start', 'r', ...members)).toEqual(['hold r']);
   expect(outcomeIf(['equal m r'], 'start', 'r', ...members)).toEqual([]);
 });
 
 test('a replica that wakes up with unknown data waits for a master that was killed', () => {
-  const killed = master({ ...stopped({ kind: 'cutShort' }), masterUntil: 1, exit: 'crash' });
+  const killed = master({ ...stopped({ kind: 'cutShort' }), exitedAsMasterAt: 1, exitKind: 'crash' });
   expect(outcome('start', 'r', killed, replica(silent))).toEqual(['hold r']);
 });
 
@@ -130,23 +132,25 @@ test.each([
 ])('a replica with more commands than a killed master’s file that was linked %s', (_, linkedUntil, steps) => {
   const file = { ...hints, isAppendOnly: true };
   const killed = master({
-    ...stopped({ kind: 'cutShort', hints: file }),
-    masterUntil: 10_000,
-    exit: 'crash',
+    ...stopped({ kind: 'cutShort', recencyHints: file }),
+    exitedAsMasterAt: 10_000,
+    exitKind: 'crash',
   });
-  const running = replica({ copy: { ...copy('data'), hints: { ...file, linkedUntil } } });
+  const running = replica({
+    dataCopy: { ...copy('data'), recencyHints: { ...file, lastMasterContactAt: linkedUntil } },
+  });
   expect(outcomeIf(['commands r m'], 'start', 'm', killed, running)).toEqual(steps);
 });
 
 test('a killed master’s file with a later time goes on, unless a replica has more of its commands', () => {
   const file = { ...hints, isAppendOnly: true, isTimeOfWrite: true };
   const killed = master({
-    ...stopped({ kind: 'cutShort', hints: { ...file, changedAt: 20_000 } }),
-    masterUntil: 10_000,
-    exit: 'crash',
+    ...stopped({ kind: 'cutShort', recencyHints: { ...file, changedAt: 20_000 } }),
+    exitedAsMasterAt: 10_000,
+    exitKind: 'crash',
   });
   const running = replica({
-    copy: { ...copy('data'), hints: { ...file, changedAt: 9000, linkedUntil: 9000 } },
+    dataCopy: { ...copy('data'), recencyHints: { ...file, changedAt: 9000, lastMasterContactAt: 9000 } },
   });
   const start = (...found: string[]) => outcomeIf(found, 'start', 'm', killed, running);
   expect(start('commands r m')).toEqual(['backUp m', 'promote r', 'follow m']);
@@ -157,7 +161,7 @@ test('a killed master’s file with a later time goes on, unless a replica has m
 
 test('the offset of a writable replica does not prove that it has no writes of its own', () => {
   const position = [{ replicationId: 'x', offset: 7 }];
-  const ahead = master({ copy: { ...copy('data'), reaches: position } });
+  const ahead = master({ dataCopy: { ...copy('data'), reaches: position } });
   const start = (isWritableReplica: boolean) =>
     outcome('start', 'r', ahead, replica(stopped({ endsAt: position, isWritableReplica })));
   expect([start(false), start(true)]).toEqual([[], ['backUp r']]);
@@ -169,20 +173,20 @@ test('a restart backs up a replica that differs before the stop, unless it is co
 });
 
 test('an emptied replica is backed up before one with keys may be elected, although their master has no keys either', () => {
-  const emptied = replica({ id: 'e', copy: copy('empty') });
+  const emptied = replica({ id: 'e', dataCopy: copy('empty') });
   expect(outcome('start', 'r', master(wiped), emptied, replica(stopped()))).toContain('backUp e');
 });
 
 test('contents that cannot be compared completely prove nothing, and refuse no start', () => {
   const position = (offset: number) => [{ replicationId: 'x', offset }];
-  const behind = master({ copy: { ...copy('data'), reaches: position(7), endsAt: position(7) } });
+  const behind = master({ dataCopy: { ...copy('data'), reaches: position(7), endsAt: position(7) } });
   const ahead = replica(stopped({ reaches: position(21), endsAt: position(21) }));
   expect(outcome('start', 'r', behind, ahead)).toEqual(['overwritten r']);
   expect(outcomeIf(['equal m r: alike'], 'start', 'r', behind, ahead)).toEqual(['backUp r']);
 });
 
 test('a node with only an unknown module is backed up before its memory goes', () => {
-  expect(outcome('stop', 'm', master({ copy: copy('unknown') }))).toEqual(['backUp m']);
+  expect(outcome('stop', 'm', master({ dataCopy: copy('unknown') }))).toEqual(['backUp m']);
 });
 
 test.each([
@@ -192,12 +196,14 @@ test.each([
   'an outdated former master with ten keys is backed up only if its successor has under half (it has %i)',
   (keys, steps) => {
     const position = [{ replicationId: 'x', offset: 7 }];
-    const successor = { ...copy('data'), keys, reaches: position };
-    const former = replica({ ...stopped({ endsAt: position }), masterUntil: 1 });
-    expect(outcome('start', 'r', master({ copy: successor }), former)).toEqual(steps);
-    const killed = replica({ ...stopped(), masterUntil: 1, killedAt: position[0] });
-    expect(outcome('start', 'r', master({ copy: successor }), killed)).toEqual(steps);
-    const inMemory = master({ copy: { ...copy('data'), endsAt: position } });
-    expect(outcome('stop', 'm', inMemory, replica({ copy: successor })).includes('backUp m')).toBe(keys < 5);
+    const successor = { ...copy('data'), keyCount: keys, reaches: position };
+    const former = replica({ ...stopped({ endsAt: position }), exitedAsMasterAt: 1 });
+    expect(outcome('start', 'r', master({ dataCopy: successor }), former)).toEqual(steps);
+    const killed = replica({ ...stopped(), exitedAsMasterAt: 1, positionAtKill: position[0] });
+    expect(outcome('start', 'r', master({ dataCopy: successor }), killed)).toEqual(steps);
+    const inMemory = master({ dataCopy: { ...copy('data'), endsAt: position } });
+    expect(outcome('stop', 'm', inMemory, replica({ dataCopy: successor })).includes('backUp m')).toBe(
+      keys < 5,
+    );
   },
 );

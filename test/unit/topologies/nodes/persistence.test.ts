@@ -25,7 +25,9 @@ test.each([
 ] as const)(
   'append-only file %s, snapshots %s, started with %s: has %s after a restart',
   (appendOnlyFile, snapshots, atStart, expected) => {
-    expect(persistenceAfterRestart({ appendOnlyFile, writesRdb: snapshots }, atStart)).toBe(expected);
+    expect(persistenceAfterRestart({ writesAof: appendOnlyFile, writesRdb: snapshots }, atStart)).toBe(
+      expected,
+    );
   },
 );
 

@@ -15,7 +15,7 @@ test('a wait is reported once it lasts, then for each new cause, and not after i
     new Promise<ConditionNotMet | true>((resolve) => {
       answer = resolve;
     });
-  const options = { signal: NEVER_ABORTED, step, timeoutMs: 60_000, everyMs: 0 };
+  const options = { signal: NEVER_ABORTED, reportStep: step, timeoutMs: 60_000, pollIntervalMs: 0 };
   const waiting = waitUntil(text('Waiting for {0} to respond', 'a'), look, options);
   vi.advanceTimersByTime(1000);
   expect(steps).toEqual([]);

@@ -11,7 +11,7 @@ test('a wait that is canceled ends at once, not with the next look', async () =>
     setImmediate(() => abort.abort());
     return new ConditionNotMet('nothing there');
   };
-  const options = { signal: abort.signal, timeoutMs: 600_000, everyMs: 300_000 };
+  const options = { signal: abort.signal, timeoutMs: 600_000, pollIntervalMs: 300_000 };
   await expect(waitUntil(text('waiting for {0}', 'it'), look, options)).rejects.toThrow(Cancelled);
   expect(looks).toBe(1);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { parseNetworkCut } from '../../../../src/core/docker/networks/observed-cut';
+import { parsePartitionRules } from '../../../../src/core/docker/networks/partition-rules';
 import { nodeCapabilities, topologyCapabilities } from '../../../../src/core/model/capabilities';
 import { displayStateOf } from '../../../../src/core/model/health/shown-state';
 import type {
-  NodeAnswer,
   NodeSnapshot,
+  PollResult,
   SentinelView,
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
@@ -25,7 +25,7 @@ test.each<[string, TopologySnapshot, string[]]>([
   ['needs nodes on both sides', pair, []],
   ['needs nodes on both sides', pair, ['t/n0', 't/n1']],
   ['was created elsewhere', { ...pair, origin: 'discovered' }, ['t/n0']],
-  ['is partitioned', { ...pair, partition: { nodes: ['t/n1'], since: 1 } }, ['t/n0']],
+  ['is partitioned', { ...pair, partition: { cutOffNodeIds: ['t/n1'], since: 1 } }, ['t/n0']],
   ['is on a Swarm', withSecond(observed(1, replica(0), { container: { machine: 'b' } })), ['t/n0']],
   ['not responding: n1', withSecond(observed(1, { kind: 'pending' })), ['t/n0']],
 ])('a partition is refused: %s', (reason, given, ids) => {
@@ -39,20 +39,20 @@ describe('what healing a Sentinel topology puts at stake', () => {
     port: 6380,
     runId: '',
     flags: ['slave', 'promoted'],
-    linkOk: true,
+    isMasterLinkUp: true,
     offset: 0,
   };
 
   /** The first sentinel has this view, and the other two still name n0. @returns `node>winner` of each stake */
-  function stakes(second: NodeAnswer, view: Partial<SentinelView>, cut: readonly number[]): string[] {
+  function stakes(second: PollResult, view: Partial<SentinelView>, cut: readonly number[]): string[] {
     const sentinels = [view, {}, {}].map((one, i) =>
-      observed(2 + i, sentinel(one), { intended: 'sentinel' }),
+      observed(2 + i, sentinel(one), { intendedRole: 'sentinel' }),
     );
     const whole = topology('sentinel', [observed(0, master(200)), observed(1, second), ...sentinels]);
-    const partition = { nodes: cut.map((n) => `t/n${n}`), since: 1 };
+    const partition = { cutOffNodeIds: cut.map((n) => `t/n${n}`), since: 1 };
     return planHeal({ ...whole, partition })
-      .dataAtRisk.filter(({ needsBackup }) => needsBackup)
-      .map(({ node, winner }) => `${node.name}>${winner?.name ?? '?'}`);
+      .nodesAtRisk.filter(({ needsBackup }) => needsBackup)
+      .map(({ node, replacingMaster: winner }) => `${node.name}>${winner?.name ?? '?'}`);
   }
 
   test('the cut-off master is at stake only if the other side has a replica and a majority of sentinels', () => {
@@ -63,22 +63,22 @@ describe('what healing a Sentinel topology puts at stake', () => {
   });
 
   test('no replica is told to follow a master that it may be about to replace', () => {
-    const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(), { intended: 'sentinel' }));
+    const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(), { intendedRole: 'sentinel' }));
     const whole = topology('sentinel', [observed(0, master(200)), observed(1, replica(0)), ...sentinels]);
-    const plan = planHeal({ ...whole, partition: { nodes: ['t/n0'], since: 1 } });
-    expect(plan.dataAtRisk.filter(({ isDecided }) => isDecided)).toEqual([]);
-    expect(plan.dataAtRisk.map(({ node }) => node.name)).toEqual(['n0']);
+    const plan = planHeal({ ...whole, partition: { cutOffNodeIds: ['t/n0'], since: 1 } });
+    expect(plan.nodesAtRisk.filter(({ isSuccessorFinal: isDecided }) => isDecided)).toEqual([]);
+    expect(plan.nodesAtRisk.map(({ node }) => node.name)).toEqual(['n0']);
   });
 
   test('the master is at stake if the sentinels name a killed node, which the plan then starts', () => {
-    const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(MOVED), { intended: 'sentinel' }));
+    const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(MOVED), { intendedRole: 'sentinel' }));
     const killed = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
     const whole = topology('sentinel', [observed(0, master(200)), killed, ...sentinels]);
-    const plan = planHeal({ ...whole, partition: { nodes: ['t/n0'], since: 1 } });
-    expect(plan.dataAtRisk).toMatchObject([
-      { node: { name: 'n0' }, winner: killed, needsBackup: true, isDecided: true },
+    const plan = planHeal({ ...whole, partition: { cutOffNodeIds: ['t/n0'], since: 1 } });
+    expect(plan.nodesAtRisk).toMatchObject([
+      { node: { name: 'n0' }, replacingMaster: killed, needsBackup: true, isSuccessorFinal: true },
     ]);
-    expect(plan.stopped).toEqual([killed]);
+    expect(plan.stoppedNodes).toEqual([killed]);
   });
 
   test('a master that a sentinel is about to replace, even if a restart has ended its cut', () => {
@@ -108,15 +108,15 @@ test('a cut is read from the rejecting routes and the listening sockets of a con
     '   0: 5600007F:18EB 00000000:0000 0A 00000000:00000000',
     '   1: 0100007F:18EC 00000000:0000 0A 00000000:00000000',
   ].join('\n');
-  expect(parseNetworkCut(tables, 6379)).toEqual({ blocked: ['172.18.0.11'], usesBind: true });
-  expect(parseNetworkCut(tables, 6380).usesBind).toBe(false);
+  expect(parsePartitionRules(tables, 6379)).toEqual({ blocked: ['172.18.0.11'], usesBind: true });
+  expect(parsePartitionRules(tables, 6380).usesBind).toBe(false);
 });
 
 describe('the views of a partition', () => {
-  const cut: TopologySnapshot = { ...pair, partition: { nodes: ['t/n1'], since: 1 } };
+  const cut: TopologySnapshot = { ...pair, partition: { cutOffNodeIds: ['t/n1'], since: 1 } };
   const unfinished: TopologySnapshot = {
     ...pair,
-    partition: { nodes: ['t/n1'], since: 1, isUnfinished: true },
+    partition: { cutOffNodeIds: ['t/n1'], since: 1, isUnfinished: true },
   };
   const headline = (snapshot: TopologySnapshot, diagnosed = snapshot): string =>
     render(displayStateOf(snapshot, evaluateRulesWithoutDelay(diagnosed, 1)).health.sentence);

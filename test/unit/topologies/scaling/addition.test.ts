@@ -44,7 +44,7 @@ describe('an addition', () => {
   });
 
   test('a replica stands in its master’s shard', () =>
-    expect(planned(cluster, { kind: 'replica', of: 't/n0' }, 1).newNodes[0]).toMatchObject({
+    expect(planned(cluster, { kind: 'replica', masterId: 't/n0' }, 1).newNodes[0]).toMatchObject({
       role: 'replica',
       shard: 0,
     }));
@@ -53,7 +53,11 @@ describe('an addition', () => {
     const plan = planned(group, { kind: 'sentinels', count: 3, quorum: 2 }, 3);
     expect(plan.spec).toMatchObject({ shape: 'sentinel', replicas: 2, sentinels: 3, quorum: 2 });
     expect(plan.newNodes.map((p) => p.container)).toEqual(['t-sentinel-1', 't-sentinel-2', 't-sentinel-3']);
-    const watcher = observed(2, sentinel(), { name: 'sentinel-3', intended: 'sentinel', shard: undefined });
+    const watcher = observed(2, sentinel(), {
+      name: 'sentinel-3',
+      intendedRole: 'sentinel',
+      shard: undefined,
+    });
     const watched = withSpec({ ...group, shape: 'sentinel', nodes: [...group.nodes, watcher] }, 'sentinel');
     expect(planned(watched, { kind: 'sentinels', count: 1, quorum: 2 }, 1).newNodes[0]?.name).toBe(
       'sentinel-4',
@@ -61,16 +65,16 @@ describe('an addition', () => {
     const pruned = { ...watcher, name: 'sentinel-4' };
     const lacking = {
       ...watched,
-      missing: {
+      missingParts: {
         nodes: [
           {
             ...pruned,
             container: undefined,
-            remains: { containerName: 'c', volumeName: 'v', machine: undefined },
+            leftoverVolume: { containerName: 'c', volumeName: 'v', machine: undefined },
           },
         ],
-        network: false,
-        holder: false,
+        isNetworkMissing: false,
+        isNetworkHolderMissing: false,
       },
     };
     expect(planned(lacking, { kind: 'sentinels', count: 1, quorum: 2 }, 1).newNodes[0]?.name).toBe(

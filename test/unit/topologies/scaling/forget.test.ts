@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { type NodeHandle, toRemovedNode } from '../../../../src/topologies/nodes/node-handle';
+import { type NodeHandle, toNodeBeingRemoved } from '../../../../src/topologies/nodes/node-handle';
 import { makeClusterForgetNodes } from '../../../../src/topologies/scaling/forget-nodes';
 import { observed } from '../../../fixtures/offline/observed';
 
@@ -18,7 +18,7 @@ test('a stopped node is forgotten though the engine does not tell its address', 
       known = myself;
       return 'OK';
     });
-  const node = { name: 'n0', connection: { batch } } as unknown as NodeHandle;
-  await makeClusterForgetNodes([node], [toRemovedNode(stopped)], NEVER_ABORTED);
+  const node = { name: 'n0', connection: { runAllSettled: batch } } as unknown as NodeHandle;
+  await makeClusterForgetNodes([node], [toNodeBeingRemoved(stopped)], NEVER_ABORTED);
   expect(told).toEqual(['CLUSTER FORGET b']);
 });

@@ -1,19 +1,24 @@
 import { expect, test } from 'vitest';
-import type { MasterFacts, NodeAnswer } from '../../../../src/core/model/snapshot';
+import type { MasterFacts, PollResult } from '../../../../src/core/model/snapshot';
 import { describeLastCopyLoss } from '../../../../src/topologies/scaling/last-copy';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-const DOWN: NodeAnswer = { kind: 'notRunning', since: 0 };
+const DOWN: PollResult = { kind: 'notRunning', since: 0 };
 
 const withData = (
-  answer: NodeAnswer,
-  history: Partial<Pick<MasterFacts, 'replicationId' | 'former'>> = {},
-): NodeAnswer =>
+  answer: PollResult,
+  history: Partial<Pick<MasterFacts, 'replicationId' | 'formerHistory'>> = {},
+): PollResult =>
   answer.kind === 'data'
-    ? { ...answer, server: { ...answer.server, keys: 5 }, replication: { ...answer.replication, ...history } }
+    ? {
+        ...answer,
+        server: { ...answer.server, keyCount: 5 },
+        replication: { ...answer.replication, ...history },
+      }
     : answer;
 const at = (offset: number) => withData(replica(0, 'down', undefined, offset));
-const promotedAt = (until: number) => withData(master(), { replicationId: 'y', former: { id: 'x', until } });
+const promotedAt = (until: number) =>
+  withData(master(), { replicationId: 'y', formerHistory: { id: 'x', endOffset: until } });
 
 test.each([
   ['its master responds', false, [withData(master()), at(100)]],

@@ -14,7 +14,7 @@ const one = (
   role: 'master' | 'replica' | 'sentinel' = 'replica',
 ): LabeledNode => ({
   facts: { id: `c${index}`, name: `n${index}` },
-  labels: {
+  nodeLabels: {
     topology: 't',
     name: 't',
     shape,

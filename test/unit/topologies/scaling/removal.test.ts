@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { mayHaveLastDataCopy, planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
@@ -16,7 +16,7 @@ const refusal = (snapshot: TopologySnapshot, id: string) => {
 };
 const silent = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' } as const;
 const watcher = (n: number, quorum = 2): NodeSnapshot =>
-  observed(n, sentinel({ quorum }), { intended: 'sentinel', shard: undefined, name: `s${n}` });
+  observed(n, sentinel({ quorum }), { intendedRole: 'sentinel', shard: undefined, name: `s${n}` });
 
 describe('replication', () => {
   const group = topology('replication', [
@@ -32,10 +32,12 @@ describe('replication', () => {
   ]);
 
   test('a replica is removed alone, without a warning', () =>
-    expect(ways(group, 't/n2')).toMatchObject([{ way: 'leave', leavers: [{ name: 'n2' }], remarks: [] }]));
+    expect(ways(group, 't/n2')).toMatchObject([
+      { strategy: 'leave', nodesToRemove: [{ name: 'n2' }], remarks: [] },
+    ]));
 
   test('a master is handed over to the most up-to-date replica first', () =>
-    expect(ways(group, 't/n0')).toMatchObject([{ way: 'failover', successor: { name: 'n1' } }]));
+    expect(ways(group, 't/n0')).toMatchObject([{ strategy: 'failover', successor: { name: 'n1' } }]));
 
   test('removing the last replica gives a warning, and removing the last node is refused', () => {
     const two = {
@@ -59,9 +61,9 @@ describe('replication', () => {
   test('removal is refused in a topology that is discovered, incomplete or still being added to', () => {
     expect(refusal({ ...group, origin: 'discovered' }, 't/n1')).toContain('not created by this extension');
     expect(refusal({ ...group, state: 'incomplete' }, 't/n1')).toContain('incomplete');
-    const { answer: _, ...place } = observed(3, master());
-    const joining = [{ ...place, addition: 'a', planned: 1, state: 'abandoned' as const }];
-    expect(refusal({ ...group, joining }, 't/n1')).toContain('still being added');
+    const { pollResult: _, ...place } = observed(3, master());
+    const joining = [{ ...place, additionId: 'a', plannedNodeCount: 1, state: 'abandoned' as const }];
+    expect(refusal({ ...group, joiningNodes: joining }, 't/n1')).toContain('still being added');
   });
 });
 
@@ -80,7 +82,7 @@ describe('sentinels', () => {
     [5, 5, 4],
     [1, 3, undefined],
   ])('quorum %i of %i becomes %s', (quorum, count, after) =>
-    expect(ways(watched(quorum, count), 't/n2')[0]?.quorum).toBe(after),
+    expect(ways(watched(quorum, count), 't/n2')[0]?.newQuorum).toBe(after),
   );
 
   test('removing the last sentinel is refused', () =>
@@ -90,7 +92,7 @@ describe('sentinels', () => {
     const snapshot = watched(2, 3);
     const deaf = {
       ...snapshot,
-      nodes: snapshot.nodes.map((n) => (n.id === 't/n4' ? { ...n, answer: silent } : n)),
+      nodes: snapshot.nodes.map((n) => (n.id === 't/n4' ? { ...n, pollResult: silent } : n)),
     };
     const [plan] = ways(deaf, 't/n1');
     expect(plan?.steps.map((s) => s.node)).toEqual(['n1', 's2', 's3', 'n1']);
@@ -105,17 +107,17 @@ describe('cluster', () => {
   const seen = (me: string) => view(me, held, masterOf);
   const cluster = topology('cluster', [
     observed(0, master(1, [[3, 1]], seen('a'))),
-    observed(1, master(1, [], seen('b')), { shard: 1, intended: 'master' }),
-    observed(2, master(1, [], seen('c')), { shard: 2, intended: 'master' }),
+    observed(1, master(1, [], seen('b')), { shard: 1, intendedRole: 'master' }),
+    observed(2, master(1, [], seen('c')), { shard: 2, intendedRole: 'master' }),
     observed(3, replica(0, 'up', seen('d'), 1)),
   ]);
 
   test('a master with a replica can be removed in three ways, and the one that moves no slots comes first', () => {
     const plans = ways(cluster, 't/n0');
-    expect(plans.map((p) => p.way)).toEqual(['failover', 'repoint', 'together']);
+    expect(plans.map((p) => p.strategy)).toEqual(['failover', 'repoint', 'together']);
     expect(plans[0]?.slotMoves).toEqual([]);
-    expect(plans[1]).toMatchObject({ leavers: [{ name: 'n0' }], repointed: [{ name: 'n3' }] });
-    expect(plans[2]?.leavers.map((l) => l.name)).toEqual(['n0', 'n3']);
+    expect(plans[1]).toMatchObject({ nodesToRemove: [{ name: 'n0' }], replicasToReassign: [{ name: 'n3' }] });
+    expect(plans[2]?.nodesToRemove.map((l) => l.name)).toEqual(['n0', 'n3']);
     expect(plans[1]?.slotMoves.map((m) => m.to).sort()).toEqual(['t/n1', 't/n2']);
     expect(plans[1]?.remarks.map((r) => render(r)).join()).toContain('with fewer than 3');
   });
@@ -138,7 +140,7 @@ describe('cluster', () => {
   test('no node is removed while slots are partly migrated', () => {
     const opened = { open: [{ slot: 6000, kind: 'migrating', peerId: 'c' }] };
     const open = { ...seen('b'), ...opened } as ReturnType<typeof view>;
-    const moving = observed(1, master(1, [], open), { shard: 1, intended: 'master' });
+    const moving = observed(1, master(1, [], open), { shard: 1, intendedRole: 'master' });
     const nodes = cluster.nodes.map((node) => (node.name === 'n1' ? moving : node));
     for (const { id } of nodes)
       expect(refusal({ ...cluster, nodes }, id)).toBe('Slots are being migrated, or were left open');
@@ -163,7 +165,7 @@ describe('a node that has not fully joined may have the only copy', () => {
   const at = observed(3, silent).port;
 
   test('in a replication group without a responding master', () => {
-    const left = (answer: NodeAnswer) =>
+    const left = (answer: PollResult) =>
       mayHaveLastDataCopy(topology('replication', [observed(0, answer)]), at);
     expect([left(master()), left(replica(1)), left(silent)]).toEqual([false, true, true]);
   });

@@ -7,7 +7,11 @@ import { missingIndexRemarks } from '../../../../src/topologies/scaling/copy-set
 function server(name: string, role: string, indexes: readonly string[]): NodeHandle {
   const batch = async (commands: string[][]): Promise<unknown[]> =>
     commands.map(([command]) => (command === 'FT._LIST' ? indexes : []));
-  return { name, role, connection: { batch, batchBytes: batch } } as unknown as NodeHandle;
+  return {
+    name,
+    role,
+    connection: { runAllSettled: batch, runAllSettledAsBytes: batch },
+  } as unknown as NodeHandle;
 }
 
 test('the search indexes that a new master lacks are named, unless a migration has brought them', async () => {

@@ -6,7 +6,7 @@ import type { MigrationNode } from '../../../../src/topologies/slots/migration-n
 const TRIM =
   'Main channel - Failed to sync with source node: Error reply to CLUSTER SYNCSLOTS SYNC from the source: -ERR Trim is disabled by module';
 
-const move: SlotMoveWithKeyCounts = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
+const move: SlotMoveWithKeyCounts = { from: 'a', to: 'b', slots: [{ slot: 1, keyCount: 1 }] };
 
 /** A started task whose status is made up: only the current search module refuses like this, and no package has it. */
 async function failedWith(error: string) {
@@ -19,7 +19,7 @@ async function failedWith(error: string) {
       },
     },
   });
-  const [job] = createRedisMigrationJobs({ of: (id) => node(id) as unknown as MigrationNode }, [move]);
+  const [job] = createRedisMigrationJobs({ nodeById: (id) => node(id) as unknown as MigrationNode }, [move]);
   if (!job) throw new Error('no job');
   await job.start([move]);
   return { job, task };

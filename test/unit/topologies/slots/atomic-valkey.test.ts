@@ -22,7 +22,7 @@ function between(atSource: string | undefined, atTarget: () => string | undefine
       id,
       clusterId: id.toUpperCase(),
       controlConnection: {
-        batch: async () => [list(), new ServerError('ERR No migrations ongoing')],
+        runAllSettled: async () => [list(), new ServerError('ERR No migrations ongoing')],
         run: async ([, verb]: string[]) => {
           if (verb === 'MIGRATESLOTS') begun = true;
           if (verb === 'NODES') return nodes(atTarget() === 'success' ? 'B' : 'A');
@@ -32,10 +32,10 @@ function between(atSource: string | undefined, atTarget: () => string | undefine
     }) as unknown as MigrationNode;
   const a = site('a', () => job('EXPORT', atSource));
   const b = site('b', () => job('IMPORT', atTarget()));
-  return { of: (id: string) => (id === 'a' ? a : b) } as MigrationNodePool;
+  return { nodeById: (id: string) => (id === 'a' ? a : b) } as MigrationNodePool;
 }
 
-const move: SlotMoveWithKeyCounts = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
+const move: SlotMoveWithKeyCounts = { from: 'a', to: 'b', slots: [{ slot: 1, keyCount: 1 }] };
 
 async function started(nodes: MigrationNodePool) {
   const [job] = createValkeyMigrationJobs(nodes, [move]);

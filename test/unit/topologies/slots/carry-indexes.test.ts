@@ -16,15 +16,15 @@ function masters(info: string, indexesOf: (id: string) => string[], coordinator 
     name: id,
     controlConnection: {
       run: async () => `${info}\r\n`,
-      batch: async () => [['search.use-coordinator', coordinator]],
-      batchBytes: async () => ['OK', indexesOf(id)],
+      runAllSettled: async () => [['search.use-coordinator', coordinator]],
+      runAllSettledAsBytes: async () => ['OK', indexesOf(id)],
     },
   });
-  return { of } as unknown as MigrationNodePool;
+  return { nodeById: of } as unknown as MigrationNodePool;
 }
 
 const MOVE = [{ from: 'old', to: 'new' }];
-const operation = { signal: NEVER_ABORTED, step: () => {} };
+const operation = { signal: NEVER_ABORTED, reportStep: () => {} };
 const onlyOnSource = (id: string): string[] => (id === 'old' ? ['books', 'films'] : ['films']);
 
 test.each([
@@ -44,7 +44,7 @@ test.each([
 
 test('an atomic migration of Redis 8.4 is expected to bring the indexes', async () => {
   const { losses, transfers } = await planNonKeyDataCopy(masters(REDIS_8_4, onlyOnSource), MOVE, 'atomic');
-  expect([losses, transfers.map(({ indexes }) => indexes)]).toEqual([[], [['books']]]);
+  expect([losses, transfers.map(({ searchIndexes: indexes }) => indexes)]).toEqual([[], [['books']]]);
 });
 
 test('no slot moves before the coordinator of valkey-search has spread the indexes', async () => {

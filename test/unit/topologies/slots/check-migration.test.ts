@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { NodeAnswer } from '../../../../src/core/model/snapshot';
+import type { PollResult } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { describeUnconfirmedMove } from '../../../../src/topologies/slots/plans/moves';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
-const owning = (slots: SlotRange): NodeAnswer => master(0, [], view('me', { me: [slots] }));
+const owning = (slots: SlotRange): PollResult => master(0, [], view('me', { me: [slots] }));
 
-test.each<[string | undefined, NodeAnswer, NodeAnswer]>([
+test.each<[string | undefined, PollResult, PollResult]>([
   [undefined, owning([0, 4]), owning([5, 9])],
   ['n1 does not own slot 5', owning([0, 5]), owning([6, 9])],
   ['Nodes disagree about the owner of slot 5', owning([0, 5]), owning([5, 9])],

@@ -18,7 +18,7 @@ function servers(
 ) {
   const [sent, warnings]: [string[], string[]] = [[], []];
   const connectionTo = async (id: string) => ({
-    batch: async () => [[['name', module, 'ver', version]]],
+    runAllSettled: async () => [[['name', module, 'ver', version]]],
     async run([command]: string[]) {
       if (command === 'INFO') return `# Modules\r\nmodule:name=${module},ver=${version},api=1\r\n`;
       if (command === 'CLUSTER') return [[0, 16_383, [endpoints.shift() ?? '127.0.0.1', 7000]]];

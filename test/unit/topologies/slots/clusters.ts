@@ -50,7 +50,7 @@ export function countsAfter(held: readonly MasterSlots[], plan: SlotMovePlan): n
   const all = [...slots.values()].flatMap((set) => [...set]);
   if (all.length !== 16384 || new Set(all).size !== 16384) throw new Error('coverage is not preserved');
   const counts = held.map((h) => slots.get(h.id)?.size ?? 0);
-  const said = plan.shares.map((s) => s.after);
+  const said = plan.slotCountChanges.map((s) => s.after);
   if (said.join() !== counts.join()) throw new Error(`said ${said}, is ${counts}`);
   return counts;
 }

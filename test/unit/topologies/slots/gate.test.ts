@@ -3,17 +3,17 @@ import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import { parseSlotRanges } from '../../../../src/core/model/slot-ranges';
 import { isSlotMoveList } from '../../../../src/core/model/slots/migration-progress';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
-import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { describeSlotMovesProblem, slotMoveObstacle } from '../../../../src/topologies/slots/plans/moves';
+import { describeSlotMovesProblem, whySlotsCannotMove } from '../../../../src/topologies/slots/plans/moves';
 import { planSlotMoves } from '../../../../src/topologies/slots/plans/plan-migration';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] };
 
-function cluster(owners = OWNERS, change: (id: string, answer: NodeAnswer) => NodeAnswer = (_, a) => a) {
+function cluster(owners = OWNERS, change: (id: string, answer: PollResult) => PollResult = (_, a) => a) {
   const nodes = Object.keys(owners).map((id, i) =>
-    observed(i, change(id, master(0, [], view(id, owners))), { intended: 'master', shard: i }),
+    observed(i, change(id, master(0, [], view(id, owners))), { intendedRole: 'master', shard: i }),
   );
   return topology('cluster', nodes);
 }
@@ -29,7 +29,7 @@ const opened = (): TopologySnapshot =>
   );
 
 describe('slots are moved only where all is in order', () => {
-  test('a healthy cluster has no obstacle', () => expect(slotMoveObstacle(cluster())).toBeUndefined());
+  test('a healthy cluster has no obstacle', () => expect(whySlotsCannotMove(cluster())).toBeUndefined());
 
   test.each([
     ['a slot is open', opened(), 'Slots {0} are still being migrated. Finish or undo that migration first.'],
@@ -53,7 +53,7 @@ describe('slots are moved only where all is in order', () => {
       '{0} reports that the cluster is down',
     ],
   ])('%s', (_, snapshot, why) => {
-    expect(slotMoveObstacle(snapshot)?.key).toBe(why);
+    expect(whySlotsCannotMove(snapshot)?.key).toBe(why);
     expect(planSlotMoves(snapshot, { kind: 'drain', from: 't/n0', includeEmpty: false })).toMatchObject({
       kind: 'cannot',
       why: { key: why },
@@ -62,15 +62,15 @@ describe('slots are moved only where all is in order', () => {
 
   test('a master that does not answer is named', () => {
     const snapshot = cluster();
-    const silent: NodeAnswer = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' };
-    const nodes = snapshot.nodes.map((n, i) => (i === 1 ? { ...n, answer: silent } : n));
+    const silent: PollResult = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' };
+    const nodes = snapshot.nodes.map((n, i) => (i === 1 ? { ...n, pollResult: silent } : n));
     // Peers of these views carry one address; give it to the silent node.
     const [first, second] = nodes;
     const named = [
       first,
       second && { ...second, port: 1, container: { ...requireContainer(second), ip: '10.0.0.2' } },
     ];
-    const obstacle = slotMoveObstacle({ ...snapshot, nodes: named.filter((n) => n !== undefined) });
+    const obstacle = whySlotsCannotMove({ ...snapshot, nodes: named.filter((n) => n !== undefined) });
     expect(obstacle).toMatchObject({
       key: '{0} is not responding, but other nodes report that it owns slots.',
       args: ['n1'],

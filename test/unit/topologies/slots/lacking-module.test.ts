@@ -6,17 +6,17 @@ import { assertKeysMovable } from '../../../../src/topologies/slots/target-limit
 const refusalOf = (...types: string[]) => {
   const source = {
     name: 'a',
-    controlConnection: { batchBytes: async () => types },
+    controlConnection: { runAllSettledAsBytes: async () => types },
   } as unknown as MigrationNode;
   const target = { name: 'b' } as MigrationNode;
   const limits = {
-    valueBytes: Number.POSITIVE_INFINITY,
+    maxValueBytes: Number.POSITIVE_INFINITY,
     maxMemoryBytes: Number.POSITIVE_INFINITY,
     missingModules: ['ReJSON'],
   };
   const keys = types.map((type) => Buffer.from(`${type} key`));
   const listed = { keys, bigKeys: [], averageBytes: 1 };
-  return assertKeysMovable({ source, target }, limits, [{ slot: 1, keys: keys.length }], [listed]);
+  return assertKeysMovable({ source, target }, limits, [{ slot: 1, keyCount: keys.length }], [listed]);
 };
 
 test('a key of a module that the target lacks is refused before its slot is opened, and named', async () => {

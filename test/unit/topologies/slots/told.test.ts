@@ -19,7 +19,7 @@ const progress: MigrationProgress = {
   keysTotal: 40,
   keysPerSecond: 31_000.7,
   remainingMs: 6400,
-  current: [],
+  currentMoves: [],
   remarks: [],
 };
 const result: MigrationResult = {
@@ -69,7 +69,7 @@ test('a page gets a migration’s progress and result once each, and again after
       finish = resolve;
     });
   });
-  expect(news()).toEqual({ kind: 'migration', progress, ended: undefined });
+  expect(news()).toEqual({ kind: 'migration', progress, lastOutcome: undefined });
   expect(news()).toBeUndefined();
   expect(migrations.runningTopologyIds).toEqual(['t']);
   migrations.pause('t');
@@ -81,15 +81,15 @@ test('a page gets a migration’s progress and result once each, and again after
   const ended = {
     at: 5,
     outcome: 'cancelled',
-    what: text('There are no slots to move.'),
+    summary: text('There are no slots to move.'),
     remarks: [],
   } as const;
   migrations.recordResult('t', ended);
-  expect(news()).toEqual({ kind: 'migration', progress: undefined, ended });
+  expect(news()).toEqual({ kind: 'migration', progress: undefined, lastOutcome: ended });
   feed.reset();
-  expect(news()).toEqual({ kind: 'migration', progress: undefined, ended });
+  expect(news()).toEqual({ kind: 'migration', progress: undefined, lastOutcome: ended });
   await migrations.run('t', new AbortController(), async () => {});
-  expect(news()).toEqual({ kind: 'migration', progress: undefined, ended: undefined });
+  expect(news()).toEqual({ kind: 'migration', progress: undefined, lastOutcome: undefined });
 });
 
 describe('what travels between page and host is checked', () => {

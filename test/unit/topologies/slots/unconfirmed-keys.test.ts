@@ -6,7 +6,7 @@ test('concurrent callers take keys in doubt back only once, and keys that are no
   const taken: string[][] = [];
   const control = {
     run: async () => '',
-    batchBytes: async ([, [, , , ...args]]: [string[], Buffer[]]) => {
+    runAllSettledAsBytes: async ([, [, , , ...args]]: [string[], Buffer[]]) => {
       taken.push(args.filter((_, i) => i % 2 === 0).map(String));
       return [];
     },

@@ -4,9 +4,9 @@ import { Cancelled } from '../../../../src/core/model/failure';
 import { serverSupports } from '../../../../src/core/model/images/server-capabilities';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type {
-  NodeAnswer,
   NodeSnapshot,
   OpenSlot,
+  PollResult,
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
@@ -34,7 +34,7 @@ const opened = (
 };
 const importing = (slot: number, peerId: string): OpenSlot => ({ slot, kind: 'importing', peerId });
 const migrating = (slot: number, peerId: string): OpenSlot => ({ slot, kind: 'migrating', peerId });
-const at = (number: number, answer: NodeAnswer, shard: number): NodeSnapshot =>
+const at = (number: number, answer: PollResult, shard: number): NodeSnapshot =>
   observed(number, answer, { shard });
 
 /** Masters a (n0) and b (n1), their replicas n2 and n3, with what they say is open. */
@@ -74,9 +74,9 @@ describe('a target that was replaced and comes back', () => {
       if (++looks === 3) cancel.abort();
       return comeback(OWNERS);
     };
-    const monitor = offlineMonitor({ query });
+    const monitor = offlineMonitor({ queryNodesOrThrow: query });
     const steps: string[] = [];
-    const operation = { signal: cancel.signal, step: (what: Text) => steps.push(render(what)) };
+    const operation = { signal: cancel.signal, reportStep: (what: Text) => steps.push(render(what)) };
     await expect(finishOpenSlotMoves({ monitor, operation }, new MigrationRegistry(), 't')).rejects.toThrow(
       Cancelled,
     );
@@ -99,13 +99,13 @@ describe('an open slot', () => {
   test('that the target owns already is settled', () => {
     const given = { a: [], b: [[0, 16_383]] } satisfies Record<string, SlotRange[]>;
     expect(closing(cluster({ a: [migrating(7, 'b')] }, given))).toEqual([
-      { kind: 'settle', slot: 7, owner: 't/n1', ends: [{ node: 't/n0', kind: 'migrating' }] },
+      { kind: 'settle', slot: 7, owner: 't/n1', openEnds: [{ node: 't/n0', kind: 'migrating' }] },
     ]);
   });
 
   test('that only a replica speaks of is closed by way of its master', () => {
     expect(closing(cluster({ rb: [importing(7, 'a')] }))).toEqual([
-      { kind: 'settle', slot: 7, owner: 't/n0', ends: [{ node: 't/n1', kind: 'importing' }] },
+      { kind: 'settle', slot: 7, owner: 't/n0', openEnds: [{ node: 't/n1', kind: 'importing' }] },
     ]);
     expect(closing(cluster({ b: [importing(7, 'a')], rb: [importing(7, 'a')] }))).toHaveLength(1);
   });
@@ -155,7 +155,7 @@ describe('the method', () => {
 
   test('is atomic only if every node involved can, and says which cannot', () => {
     const moves = [{ from: 't/n0', to: 't/n1', slots: [[0, 1]] as const }];
-    const of = (...answers: NodeAnswer[]) =>
+    const of = (...answers: PollResult[]) =>
       chooseSupportedMigrationMethod(
         topology(
           'cluster',

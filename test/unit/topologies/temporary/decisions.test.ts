@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reuseOffersIn } from '../../../../src/core/docker/records/reuse-offers';
+import { idleMarkersIn } from '../../../../src/core/docker/records/idle-markers';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { LABEL } from '../../../../src/core/stored/labels';
@@ -8,7 +8,7 @@ import { isDueForRemoval } from '../../../../src/topologies/runs/run-cleanup';
 import {
   assertAllNodesRunning,
   assertNodeUnused,
-  setupWithoutSecrets,
+  configStateWithoutSecrets,
 } from '../../../../src/topologies/temporary/reset-topology';
 import { changed, replication, stopped } from '../../../fixtures/offline/broken';
 
@@ -23,17 +23,17 @@ test('offers are read as version 1.3 wrote them, the newest first, without incom
     offerVolume('cut', '300 sha256:1'),
     offerVolume('new', '200 sha256:1 r s'),
   ];
-  expect(reuseOffersIn(volumes).map(({ topology, until }) => [topology, until])).toEqual([
+  expect(idleMarkersIn(volumes).map(({ topology, expiresAt: until }) => [topology, until])).toEqual([
     ['id-new', 200],
     ['id-old', 100],
   ]);
 });
 
 test('a run removes what is abandoned or has waited too long, and nothing that is in use', () => {
-  const [offer] = reuseOffersIn([offerVolume('a', '100 image request setup')]);
+  const [offer] = idleMarkersIn([offerVolume('a', '100 image request setup')]);
   if (!offer) throw new Error('no offer');
-  expect(isDueForRemoval({ state: 'reusable', offer }, 99)).toBe(false);
-  expect(isDueForRemoval({ state: 'reusable', offer }, 100)).toBe(true);
+  expect(isDueForRemoval({ state: 'reusable', idleMarker: offer }, 99)).toBe(false);
+  expect(isDueForRemoval({ state: 'reusable', idleMarker: offer }, 100)).toBe(true);
   expect(isDueForRemoval({ state: 'abandoned' }, 0)).toBe(true);
   expect(isDueForRemoval({ state: 'inUse' }, Number.MAX_SAFE_INTEGER)).toBe(false);
 });
@@ -61,7 +61,7 @@ function refusal(role: 'master' | 'replica', ...commands: string[]): Promise<str
   };
   const connection = {
     run: async ([command]: string[]) => (command === 'INFO' ? stats : ''),
-    runAll: async (batch: string[][]) => batch.map((words) => words.slice(2).map(entry)),
+    runAllOrThrow: async (batch: string[][]) => batch.map((words) => words.slice(2).map(entry)),
   };
   return assertNodeUnused({ name: 'n', role, connection } as unknown as NodeHandle, NEVER_ABORTED).then(
     () => undefined,
@@ -119,7 +119,7 @@ test('the reason for a stopped node names only that node', () => {
 
 test('the setup whose digest is in a label does not depend on passwords', () => {
   const setup = (password: string, digit: string) =>
-    setupWithoutSecrets({
+    configStateWithoutSecrets({
       settings: new Map([['requirepass', password]]),
       users: [`user app on #${digit.repeat(64)} ~*`],
       identity: [],

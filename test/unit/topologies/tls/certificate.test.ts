@@ -82,8 +82,8 @@ test('names at their longest fit: a common name has at most 64 characters', () =
 });
 
 test('a certificate also has the host names and addresses that clients on other machines use', () => {
-  const laptop = { local: false, publishedPortHosts: ['docker.example'] };
-  const here = { local: true, publishedPortHosts: ['127.0.0.1'] };
+  const laptop = { isLocal: false, publishedPortHosts: ['docker.example'] };
+  const here = { isLocal: true, publishedPortHosts: ['127.0.0.1'] };
   expect(findExternalHosts(laptop, { publishOn: '0.0.0.0' })).toEqual(['docker.example']);
   expect(findExternalHosts(here, { publishOn: '192.168.7.9' })).toEqual(['192.168.7.9']);
   expect(findExternalHosts(here, { publishOn: '0.0.0.0' })).not.toContain('127.0.0.1');

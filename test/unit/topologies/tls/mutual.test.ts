@@ -7,7 +7,7 @@ import { render } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { queryNode } from '../../../../src/core/redis/queries/query-node';
 import { startTls, type TlsIdentity, TlsTrustError } from '../../../../src/core/redis/tls';
-import { answersTlsHandshake, probeServer } from '../../../../src/diagnosis/discovery/probe';
+import { probeServer, respondsToTlsHandshake } from '../../../../src/diagnosis/discovery/probe';
 import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
 import { observed, topology } from '../../../fixtures/offline/observed';
 
@@ -47,11 +47,11 @@ async function theirs(heard: string[], options: TlsOptions = {}): Promise<number
 }
 
 const target = (port: number, identity?: TlsIdentity) => ({
-  key: 'k',
+  routesKey: 'k',
   name: 'it',
-  published: { host: '127.0.0.1', port },
-  login: async () => ({ password: 's3cret' }),
-  ...(identity && { tls: async () => identity }),
+  publishedAddress: { host: '127.0.0.1', port },
+  readLogin: async () => ({ password: 's3cret' }),
+  ...(identity && { readTlsIdentity: async () => identity }),
 });
 
 async function withConnection<T>(
@@ -66,7 +66,7 @@ async function withConnection<T>(
 test('a server with any certificate of the trusted CA is probed, with our client certificate if it wants one', async () => {
   const heard: string[] = [];
   const port = await theirs(heard);
-  const identity = { authority: ca.certificate, clientCertificate: own };
+  const identity = { caCertificate: ca.certificate, clientCertificate: own };
   expect(await withConnection(port, identity, (c) => probeServer(c, 1000))).toBe('server');
   expect(heard.join('')).toContain('INFO');
 });
@@ -76,7 +76,7 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
   async (maxVersion) => {
     const heard: string[] = [];
     const port = await theirs(heard, { maxVersion });
-    const identity = { authority: ca.certificate };
+    const identity = { caCertificate: ca.certificate };
     expect(await withConnection(port, identity, (c) => probeServer(c, 1000))).toBe('sealed');
     const answer = await withConnection(port, identity, (c) =>
       queryNode(c, { kind: 'unknown' }, Date.now, 1000),
@@ -93,7 +93,7 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
 test('a server with a certificate of another CA is sent nothing, not even a password', async () => {
   const heard: string[] = [];
   const port = await theirs(heard, { requestCert: false });
-  const identity = { authority: stranger.certificate, clientCertificate: own };
+  const identity = { caCertificate: stranger.certificate, clientCertificate: own };
   expect(await withConnection(port, identity, (c) => probeServer(c, 1000))).toBe('sealed');
   expect(heard).toEqual([]);
 });
@@ -106,7 +106,7 @@ test('a server that is not trusted on a direct connection is not tried again thr
     return connect(port, '127.0.0.1');
   };
   const connection = new NodeConnection({
-    ...target(port, { authority: stranger.certificate }),
+    ...target(port, { caCertificate: stranger.certificate }),
     openTunnel: tunnel,
   });
   expect(await probeServer(connection, 1000)).toBe('sealed');
@@ -118,7 +118,7 @@ test('an invalid client key gives a TlsTrustError, and the stream is closed', as
   const port = await theirs([]);
   const stream = connect(port, '127.0.0.1');
   const identity = {
-    authority: ca.certificate,
+    caCertificate: ca.certificate,
     clientCertificate: { certificate: own.certificate, key: 'none' },
   };
   await expect(startTls(stream, identity, 1000)).rejects.toBeInstanceOf(TlsTrustError);
@@ -131,11 +131,11 @@ test('a plain connection to a TLS server is classified as hung up', async () => 
 
 test('TLS is detected by the handshake alone, without sending a command', async () => {
   const heard: string[] = [];
-  expect(await answersTlsHandshake(target(await theirs(heard)))).toBe(true);
+  expect(await respondsToTlsHandshake(target(await theirs(heard)))).toBe(true);
   expect(heard).toEqual([]);
   server?.close();
   const hangsUp = createServer((socket) => socket.once('data', () => socket.end()));
-  expect(await answersTlsHandshake(target(await listen(hangsUp)))).toBe(false);
+  expect(await respondsToTlsHandshake(target(await listen(hangsUp)))).toBe(false);
 });
 
 test('a server that never answers the handshake counts as not using TLS, after a single attempt', async () => {
@@ -143,6 +143,6 @@ test('a server that never answers the handshake counts as not using TLS, after a
   const waits = createServer((socket) => socket.once('data', () => greeted++));
   const port = await listen(waits);
   const address = { host: '127.0.0.1', port };
-  expect(await answersTlsHandshake({ ...target(port), address })).toBe(false);
+  expect(await respondsToTlsHandshake({ ...target(port), containerAddress: address })).toBe(false);
   expect(greeted).toBe(1);
 });

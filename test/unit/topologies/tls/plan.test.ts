@@ -25,8 +25,8 @@ function plan(shape: TopologyShape, minor = 0, tls = true): readonly PlannedNode
   return planTopology({
     id: 'abcdef0123456789',
     spec: tls ? { ...spec, tls: true } : spec,
-    secrets: tls ? { issuer } : {},
-    server: { product: 'redis', major: 7, minor, full: `7.${minor}.0` },
+    secrets: tls ? { certificateIssuer: issuer } : {},
+    serverVersion: { product: 'redis', major: 7, minor, full: `7.${minor}.0` },
     addresses: Array.from({ length: 20 }, (_, i) => `172.20.0.${i + 2}`),
     randomId: () => String(++n).padStart(40, '0'),
   }).nodes;
@@ -86,5 +86,5 @@ test('a node is never planned with TLS and without a certificate', () => {
   const spec = { ...defaultSpec('replication', 'orders', 'redis:8.0'), tls: true as const };
   const input = { id: 'abcdef01', spec, secrets: {}, addresses: ['1', '2', '3'], randomId: () => '0' };
   const server = { product: 'redis', major: 8, minor: 0, full: '8.0.0' } as const;
-  expect(() => planTopology({ ...input, server })).toThrow(/orders-6379/);
+  expect(() => planTopology({ ...input, serverVersion: server })).toThrow(/orders-6379/);
 });

@@ -46,7 +46,7 @@ function certified(some: Readonly<Record<string, Partial<CertificateEvidence> & 
   const changes = Object.entries(some).map(([name, { days, ...rest }]) => {
     const until = NOW + days * DAY_MS;
     const addresses = [`10.0.0.${Number(name.slice(1)) + 2}`, '127.0.0.1'];
-    const certificate = { until, authorityUntil: NOW + 3000 * DAY_MS, addresses, ...rest };
+    const certificate = { expiresAt: until, caExpiresAt: NOW + 3000 * DAY_MS, addresses, ...rest };
     return [name, withEvidence({ at: NOW, certificate })] as const;
   });
   return (t: TopologySnapshot) => changed(t, Object.fromEntries(changes));
@@ -60,7 +60,7 @@ test('a certificate is reported from a month before it expires, and as an error 
   expect([31, 29, 0].map(told)).toEqual([[], ['info'], ['error']]);
   // It ends with its authority's.
   const authorityUntil = NOW + 5 * DAY_MS;
-  expect(rulesOf(certified({ n0: { days: 400, authorityUntil } })(watched()))).toEqual([
+  expect(rulesOf(certified({ n0: { days: 400, caExpiresAt: authorityUntil } })(watched()))).toEqual([
     'ending-certificate',
   ]);
 });
@@ -77,8 +77,8 @@ test('a certificate for other addresses is a warning, except on a stopped node w
 });
 
 test('an address in an additional network that the certificate lacks is reported as information', () => {
-  const networks = [...container.networks, { name: 'apps', address: '172.20.0.9', isFixed: false }];
-  const certificate = { until: NOW + 4000 * DAY_MS, authorityUntil: NOW + 4000 * DAY_MS };
+  const networks = [...container.networks, { name: 'apps', address: '172.20.0.9', isStatic: false }];
+  const certificate = { expiresAt: NOW + 4000 * DAY_MS, caExpiresAt: NOW + 4000 * DAY_MS };
   const joined = changed(watched(), {
     n1: withEvidence({
       at: NOW,
@@ -92,9 +92,9 @@ test('an address in an additional network that the certificate lacks is reported
 });
 
 test('a renewal reloads responding servers, restarts sentinels and silent nodes, and starts no stopped node', () => {
-  const ending = certified({ n0: { days: 1, authorityUntil: NOW + DAY_MS }, n1: { days: 1 } })(watched());
+  const ending = certified({ n0: { days: 1, caExpiresAt: NOW + DAY_MS }, n1: { days: 1 } })(watched());
   const t = changed(ending, {
-    n1: (n) => ({ ...n, answer: { kind: 'unreachable', since: 1, cause: 'x', reason: 'protocol' } }),
+    n1: (n) => ({ ...n, pollResult: { kind: 'unreachable', since: 1, cause: 'x', reason: 'protocol' } }),
     n2: stopped,
   });
   const plan = planRepair(
@@ -109,7 +109,7 @@ test('a renewal reloads responding servers, restarts sentinels and silent nodes,
     undefined,
     'docker restart n3',
   ]);
-  const costs = plan.costs.map((cost) => render(cost)).join('\n');
+  const costs = plan.sideEffects.map((cost) => render(cost)).join('\n');
   expect(costs).toContain('These are restarted, one after another: n1, n3');
   expect(costs).toContain(
     'Starting on 2036-01-02, clients that trust the old CA certificate need the new one',

@@ -9,7 +9,7 @@ import { createCertificateAuthority } from '../../../../src/topologies/tls/autho
 const ca = createCertificateAuthority({ id: '12345678', name: 'orders' }, Date.now());
 const node = { container: 'orders-7000', name: 'orders-7000', address: '172.20.0.2', index: 0 };
 const { certificate: cert, key } = ca.issue(node);
-const identity = { authority: ca.certificate, name: 'orders-7000' };
+const identity = { caCertificate: ca.certificate, name: 'orders-7000' };
 
 const server = createTlsServer({ cert, key }, (socket) => {
   socket.on('error', () => {
@@ -50,7 +50,7 @@ test.each([
 
 test('a server with a certificate of another CA, or of another node, is refused with the reason', async () => {
   const other = createCertificateAuthority({ id: '87654321', name: 'other' }, Date.now()).certificate;
-  await expect(startTls(stream(server), { ...identity, authority: other }, 2000)).rejects.toThrow(
+  await expect(startTls(stream(server), { ...identity, caCertificate: other }, 2000)).rejects.toThrow(
     /^TLS: .*certificate/,
   );
   await expect(startTls(stream(server), { ...identity, name: 'orders-7001' }, 2000)).rejects.toThrow(

@@ -54,7 +54,7 @@ function write(change: object): void {
 }
 
 /** An engine that can be listed, and goes away when it is to do something. */
-function engine(name: string, made: readonly { name: string; file?: string }[]) {
+function engine(name: string, made: readonly { name: string; topologyFileId?: string }[]) {
   const [node] = [observed(0, master())];
   const topologies = made.map((one) => ({ ...topology('replication', [node]), id: one.name, ...one }));
   const act = async () => {
@@ -62,9 +62,9 @@ function engine(name: string, made: readonly { name: string; file?: string }[]) 
     throw new Error(`${name} went away`);
   };
   const monitor = offlineMonitor({
-    relist: async () => {},
+    relistTopologies: async () => {},
     queryNodes: async () => topologies[0],
-    query: async () => requireTopologyExists(topologies[0]),
+    queryNodesOrThrow: async () => requireTopologyExists(topologies[0]),
     connect: act,
   });
   monitor.store.setTopologies(topologies);
@@ -85,8 +85,8 @@ function contextOf(...all: ReturnType<typeof engine>[]): CommandContext {
   };
   const log = { info() {}, warn() {}, error() {}, debug() {} };
   const shared = {
-    features: FEATURES,
-    sessions,
+    featureHooks: FEATURES,
+    engineSessions: sessions,
     workspaceState,
     log,
     locks: new TopologyLocks(() => 'this window'),
@@ -94,7 +94,7 @@ function contextOf(...all: ReturnType<typeof engine>[]): CommandContext {
   return createCommandContext(sessions.main, shared as unknown as Parameters<typeof createCommandContext>[1]);
 }
 
-const work = { signal: new AbortController().signal, step: () => {} };
+const work = { signal: new AbortController().signal, reportStep: () => {} };
 const task = (
   action: TopologyTaskDefinition['action'],
   more: Partial<TopologyTaskDefinition> = {},
@@ -112,7 +112,7 @@ test('in Restricted Mode a topology file does nothing, and its CodeLens opens th
   for (const action of ['up', 'down', 'wait-ready'] as const)
     await expect(runTopologyFileTask(context, task(action), folder, work)).rejects.toThrow(refusal);
   const document = { uri: file, getText: () => filesElsewhere.get(`${file}`) } as unknown as TextDocument;
-  const lenses = new TopologyCodeLenses(context.sessions);
+  const lenses = new TopologyCodeLenses(context.engineSessions);
   const found = await lenses.provideCodeLenses(document);
   expect(found.map(({ command }) => command?.command)).toEqual(['workbench.trust.manage']);
   expect([done, asked]).toEqual([[], []]);
@@ -147,7 +147,9 @@ async function writeExercise(context: CommandContext, image: string, run = 'PING
   const content = JSON.stringify({ title: 'Mine', topology, steps });
   filesElsewhere.set(`${exerciseFile}`, content);
   const document = { uri: exerciseFile, fileName: exerciseFile.path, getText: () => content };
-  const found = await new TopologyCodeLenses(context.sessions).provideCodeLenses(document as TextDocument);
+  const found = await new TopologyCodeLenses(context.engineSessions).provideCodeLenses(
+    document as TextDocument,
+  );
   return found.map(({ command }) => command?.command);
 }
 
@@ -187,14 +189,18 @@ test('a seed beside a file on another machine is not looked for on this one', as
 test.each([{}, { keepData: true }])(
   'down with %j touches what was not made from the file only after a question',
   async (how) => {
-    const down = (...made: { name: string; file?: string }[]) =>
+    const down = (...made: { name: string; topologyFileId?: string }[]) =>
       runTopologyFileTask(contextOf(engine('local', made)), task('down', how), folder, work);
     // Of the same name: made by hand or by version 1.0.0, then from a file of the same name in another folder.
     for (const other of [undefined, hashFileUri(Uri.joinPath(folder, 'copy/orders.redis-topology.json'))])
-      await expect(down({ name: 'orders', ...(other && { file: other }) })).rejects.toBeInstanceOf(Cancelled);
+      await expect(down({ name: 'orders', ...(other && { topologyFileId: other }) })).rejects.toBeInstanceOf(
+        Cancelled,
+      );
     expect(done).toEqual([]);
     expect(asked[0]?.question).toMatch(/^There is no record that orders was created from this file\./);
-    await expect(down({ name: 'orders', file: hashFileUri(file) })).rejects.toThrow('local went away');
+    await expect(down({ name: 'orders', topologyFileId: hashFileUri(file) })).rejects.toThrow(
+      'local went away',
+    );
     expect(asked).toHaveLength(2);
   },
 );
@@ -202,7 +208,7 @@ test.each([{}, { keepData: true }])(
 test('with several engines, a task uses the one that has the topology which was made from the file', async () => {
   const context = contextOf(
     engine('local', [{ name: 'orders' }]),
-    engine('far', [{ name: 'orders', file: hashFileUri(file) }]),
+    engine('far', [{ name: 'orders', topologyFileId: hashFileUri(file) }]),
   );
   await expect(runTopologyFileTask(context, task('down'), folder, work)).rejects.toThrow('far went away');
   expect(asked).toEqual([]);

@@ -4,7 +4,7 @@ import { findProblemsInJsonFile } from '../../../../src/topologies/topology-file
 
 const underlined = (content: string): string[] =>
   findProblemsInJsonFile(content, '/work/shop.redis-topology.json').map(
-    ({ offset, length, what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
+    ({ offset, length, message: what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
   );
 
 test.each([

@@ -179,7 +179,7 @@ test.each(
 )('the space U+%s from a web page is a space between values, and stays as it is in a string', (_, s) => {
   const content = `{${s}"shape":${s}"cluster",${s}// "a${s}\n${s}"masters":${s}4${s},"extraConfig":["dbfilename a${s}b"]}${s}`;
   expect(parseJsonWithComments(content, 'a.json')).toMatchObject({
-    problem: undefined,
+    syntaxError: undefined,
     value: { shape: 'cluster', masters: 4, extraConfig: [`dbfilename a${s}b`] },
   });
   expect(refusal(`{${s}${s}"shape" "cluster"}`)).toContain(

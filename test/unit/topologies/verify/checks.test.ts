@@ -2,14 +2,17 @@
 
 import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { NoReply } from '../../../../src/core/redis/reply';
+import { NoReplyError } from '../../../../src/core/redis/reply';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
 import { verifyCluster, verifyWriteReplicates } from '../../../../src/topologies/verify/checks';
 
-const closed = () => Promise.reject(new NoReply('the connection was closed'));
+const closed = () => Promise.reject(new NoReplyError('the connection was closed'));
 const dying = {
   name: 'a',
-  connection: { run: async ([command]: string[]) => (command === 'SET' ? 'OK' : closed()), batch: closed },
+  connection: {
+    run: async ([command]: string[]) => (command === 'SET' ? 'OK' : closed()),
+    runAllSettled: closed,
+  },
 } as unknown as NodeHandle;
 
 test('a cluster node that has died fails the checks instead of ending them', async () => {
@@ -39,7 +42,7 @@ async function coverageWith(laterEpoch: number, timeoutMs: number) {
       'cluster_state:ok\r\ncluster_slots_assigned:16384\r\ncluster_current_epoch:6\r\n',
     ];
   };
-  const node = { name: 'a', connection: { run: closed, batch } } as unknown as NodeHandle;
+  const node = { name: 'a', connection: { run: closed, runAllSettled: batch } } as unknown as NodeHandle;
   return (await verifyCluster([node], { timeoutMs, signal: NEVER_ABORTED }, false))[2];
 }
 

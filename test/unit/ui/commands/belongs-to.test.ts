@@ -15,12 +15,13 @@ async function answer(id: string, choice: string) {
     ['a', 'b', 'c', 'd'].map((name) => ({
       ...topology('replication', [{ ...observed(0, master()), container: row(name, '10.0.0.1').facts }]),
       ...{ id: name, name, origin: 'discovered' },
-      doubt: name === 'a' ? { about: 'replica', containers: ['b', 'c'] } : undefined,
+      groupingUncertainty:
+        name === 'a' ? { kind: 'replica', candidateContainerNames: ['b', 'c'] } : undefined,
     })),
   );
   choices.push(choice);
   await groupDiscoveredServersCommand(context, [id]);
-  return settings.discovery().together;
+  return settings.discovery().containerGroups;
 }
 
 test('All That May Belong to It groups all candidates, a later answer extends the list, and it can be undone', async () => {

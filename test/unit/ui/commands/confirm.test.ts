@@ -44,7 +44,12 @@ test('confirming a plan does not accept a loss', async () => {
     assertLossAccepted(operation, [text('Keys go.')], text('Wait.')),
   );
   answers.push('Go', 'Accept the Loss');
-  await confirmAndRunProposal(context, { title: text('Go?'), remarks: [], lines: [], run }, 'Go', 'Going');
+  await confirmAndRunProposal(
+    context,
+    { title: text('Go?'), remarks: [], stepLines: [], run },
+    'Go',
+    'Going',
+  );
   expect(asked[1]?.detail).toContain('Keys go.');
   expect(run.mock.calls.map(([{ acceptLoss }]) => acceptLoss)).toEqual([false, true]);
 });

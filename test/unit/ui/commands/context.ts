@@ -21,7 +21,7 @@ export function contextWith(
     now: () => 1,
     connect: async () => ({}),
     queryNodes: async (id: string) => store.get(id),
-    query: async (id: string) => requireTopologyExists(store.get(id)),
+    queryNodesOrThrow: async (id: string) => requireTopologyExists(store.get(id)),
     credentials: {
       loginOf: async (_: string, user: string) =>
         passwords[user] === undefined ? undefined : { user, password: passwords[user] },
@@ -34,10 +34,10 @@ export function contextWith(
   const context = {
     monitor,
     diagnostics,
-    sessions: { watchedAddressSessionOf: () => undefined },
+    engineSessions: { watchedAddressSessionOf: () => undefined },
     workspaceState,
     log: silentLog,
-    forEngineHosting: () => context,
+    contextForEngineOf: () => context,
   } as unknown as CommandContext;
   return context;
 }

@@ -11,7 +11,10 @@ import { contextWith } from './context';
 function swarmWithExercise(): CommandContext {
   const context = contextWith();
   exerciseTrackerOf(context.monitor.store).addRecord('t', { shape: 'replication', done: 1 });
-  Object.assign(context.monitor, { connect: async () => ({ machines: ['a', 'b'] }), relist: async () => {} });
+  Object.assign(context.monitor, {
+    connect: async () => ({ respondingMachineNames: ['a', 'b'] }),
+    relistTopologies: async () => {},
+  });
   asked.length = 0;
   return context;
 }

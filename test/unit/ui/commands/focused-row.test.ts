@@ -20,8 +20,10 @@ let onRow: CommandContext;
 beforeEach(() => {
   offered.length = 0;
   sessions = sessionsWith('other');
-  const shared = { sessions, log: silentLog } as unknown as Parameters<typeof createCommandContext>[1];
-  onRow = createCommandContext(sessions.main, shared).forEngineHosting(ROW[0]);
+  const shared = { engineSessions: sessions, log: silentLog } as unknown as Parameters<
+    typeof createCommandContext
+  >[1];
+  onRow = createCommandContext(sessions.main, shared).contextForEngineOf(ROW[0]);
 });
 afterEach(() => sessions.dispose());
 
@@ -33,7 +35,7 @@ test('the button above the tree asks on which engine to create a topology, the o
 });
 
 test('the button above the tree refreshes all engines, the one in a row only its own', async () => {
-  const asked = () => sessions.all.map(({ monitor }) => monitor.store.engine.kind !== 'idle');
+  const asked = () => sessions.all.map(({ monitor }) => monitor.store.engineStatus.kind !== 'idle');
   await refreshEngineCommand(onRow, ROW);
   expect(asked()).toEqual([false, true]);
   await refreshAllEnginesCommand(onRow, ROW);

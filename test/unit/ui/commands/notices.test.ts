@@ -17,9 +17,9 @@ const shown = () => notices.map(({ message }) => message);
 function run(command: CommandHandler, { isVisible = false, activity = [] as object[] } = {}) {
   const context = {
     log: silentLog,
-    forEngineHosting: () => context,
+    contextForEngineOf: () => context,
     isDashboardVisible: (id: string) => isVisible && id === 't',
-    activity: { latest: () => activity },
+    activity: { latestEntries: () => activity },
   } as unknown as CommandContext;
   return runCommandReportingErrors(context, 'redisTopologyLab.addShard', ['t'], command);
 }
@@ -42,7 +42,7 @@ test('all that a command tells is one notification, with each button once', asyn
   await run(async (context) => {
     context.notify(ADDED, { buttons: [open] });
     context
-      .forEngineHosting('t')
+      .contextForEngineOf('t')
       .notify(text('Keys were evicted.'), { severity: 'warning', buttons: [open] });
     context.notify(text('Done.'));
     expect(shown()).toEqual([]);

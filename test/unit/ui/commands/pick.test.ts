@@ -27,7 +27,7 @@ const sessions = new EngineSessions((asked = 'current') => {
   return session;
 });
 sessions.setAdditionalEngines(['other']);
-const context = createCommandContext(sessions.main, { sessions } as unknown as Parameters<
+const context = createCommandContext(sessions.main, { engineSessions: sessions } as unknown as Parameters<
   typeof createCommandContext
 >[1]);
 

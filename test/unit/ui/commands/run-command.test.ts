@@ -19,7 +19,7 @@ test.each([
   async (about, on) => {
     const context: Partial<CommandContext> = {
       log: silentLog,
-      forEngineHosting: () => context as CommandContext,
+      contextForEngineOf: () => context as CommandContext,
     };
     const args = ['file:///shop.redis-topology.json'];
     await runCommandReportingErrors(
@@ -29,7 +29,7 @@ test.each([
       async () => {
         throw new Failure(text('It exists'), {
           remedies: ['finishTopology', 'removeTopology'],
-          ...(about !== undefined && { about }),
+          ...(about !== undefined && { remedyTargetId: about }),
         });
       },
     );
@@ -42,7 +42,7 @@ test.each([
 test('other ports are offered only by a command that can continue with them', async () => {
   const context: Partial<CommandContext> = {
     log: silentLog,
-    forEngineHosting: () => context as CommandContext,
+    contextForEngineOf: () => context as CommandContext,
   };
   const failure = new Failure(text('The port is taken'), { remedies: ['choosePorts', 'retry'] });
   const chosen = vi.fn(async () => {});

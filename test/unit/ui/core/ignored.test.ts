@@ -20,8 +20,8 @@ test('where the workspace has a list of its own, that is the one which is change
   configured.user.set(IGNORE, ['mine']);
   configured.workspace.set(IGNORE, []);
   await settings.ignoreContainers(['cache']);
-  expect(settings.discovery().ignore).toEqual(['cache']);
+  expect(settings.discovery().ignorePatterns).toEqual(['cache']);
   await settings.unignoreContainers(['cache']);
-  expect(settings.discovery().ignore).toEqual([]);
+  expect(settings.discovery().ignorePatterns).toEqual([]);
   expect(configured.user.get(IGNORE)).toEqual(['mine']);
 });

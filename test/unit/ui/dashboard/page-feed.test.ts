@@ -22,7 +22,7 @@ function node(name: string, index: number): NodeSnapshot {
   return {
     id: `t1/${name}`,
     name,
-    intended: index === 0 ? 'master' : 'replica',
+    intendedRole: index === 0 ? 'master' : 'replica',
     shard: 0,
     index,
     port: 6379 + index,
@@ -37,7 +37,7 @@ function node(name: string, index: number): NodeSnapshot {
       networkName: 'orders',
       volumeName: name,
     },
-    answer: { kind: 'pending' },
+    pollResult: { kind: 'pending' },
   };
 }
 
@@ -47,7 +47,7 @@ const topology = (nodes: readonly NodeSnapshot[], revision = 1): TopologySnapsho
   name: 'orders',
   origin: 'created',
   shape: 'replication',
-  engine: 'e1',
+  engineId: 'e1',
   spec: defaultSpec('replication', 'orders', 'redis:8.0'),
   state: 'complete',
   nodes,
@@ -57,7 +57,7 @@ const topology = (nodes: readonly NodeSnapshot[], revision = 1): TopologySnapsho
 const seen = (nodes: readonly NodeSnapshot[] | undefined, engine: EngineStatus = ready, listed = true) => ({
   topology: nodes && topology(nodes),
   areContainersListed: listed,
-  engine,
+  engineStatus: engine,
   now: 1000,
 });
 
@@ -70,32 +70,35 @@ test('nothing changed: nothing to send, even when the revision moved on', () => 
 });
 
 test('only changed nodes are sent, and the order lists all nodes', () => {
-  const later = { ...b, answer: { kind: 'notRunning', since: 5 } as const };
+  const later = { ...b, pollResult: { kind: 'notRunning', since: 5 } as const };
   expect(diffPageSnapshots(topology([a, b]), topology([a, later], 2))).toEqual({
     revision: 2,
     name: 'orders',
     shape: 'replication',
     state: 'complete',
-    nodes: [later],
-    order: ['t1/a', 't1/b'],
+    changedNodes: [later],
+    allNodeIds: ['t1/a', 't1/b'],
   });
 });
 
 test('a node that went, came or moved changes the order', () => {
-  expect(diffPageSnapshots(topology([a, b]), topology([a]))).toMatchObject({ nodes: [], order: ['t1/a'] });
+  expect(diffPageSnapshots(topology([a, b]), topology([a]))).toMatchObject({
+    changedNodes: [],
+    allNodeIds: ['t1/a'],
+  });
   expect(diffPageSnapshots(topology([a]), topology([a, b]))).toMatchObject({
-    nodes: [b],
-    order: ['t1/a', 't1/b'],
+    changedNodes: [b],
+    allNodeIds: ['t1/a', 't1/b'],
   });
   expect(diffPageSnapshots(topology([a, b]), topology([b, a]))).toMatchObject({
-    nodes: [],
-    order: ['t1/b', 't1/a'],
+    changedNodes: [],
+    allNodeIds: ['t1/b', 't1/a'],
   });
 });
 
 test('a change of the topology’s state alone is sent without nodes', () => {
   const making = { ...topology([a]), state: 'creating' as const };
-  expect(diffPageSnapshots(making, topology([a]))).toMatchObject({ state: 'complete', nodes: [] });
+  expect(diffPageSnapshots(making, topology([a]))).toMatchObject({ state: 'complete', changedNodes: [] });
 });
 
 test('a page is hydrated first, then updated, and hydrated again when it begins anew', () => {
@@ -128,6 +131,6 @@ test('engine trouble comes with its cause, while it lasts, and its end is told o
   expect(feed.nextMessages(seen([a], broken)).map((m) => m.kind)).toEqual(['hydrate', 'engine']);
   expect(feed.nextMessages(seen([a], broken))).toEqual([]);
   const [told] = feed.nextMessages(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine');
-  expect(told).toEqual({ kind: 'engine', trouble: undefined });
+  expect(told).toEqual({ kind: 'engine', engineError: undefined });
   expect(feed.nextMessages(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine')).toEqual([]);
 });

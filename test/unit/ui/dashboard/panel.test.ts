@@ -36,7 +36,7 @@ const topology: TopologySnapshot = {
   name: 'orders',
   origin: 'created',
   shape: 'cluster',
-  engine: 'e',
+  engineId: 'e',
   spec: undefined,
   state: 'complete',
   nodes: [],
@@ -54,7 +54,7 @@ function setUp(runPageCall = vi.fn(async () => {}), homes?: ReturnType<typeof cr
     connect: vi.fn(async () => ({}) as Engine),
   });
   const log = { ...silentLog, warn: vi.fn(), error: vi.fn() };
-  const home = { monitor, records: NO_RECORDS };
+  const home = { monitor, dataSources: NO_RECORDS };
   const find = async () => {
     await monitor.connect();
     return home;
@@ -66,7 +66,7 @@ function setUp(runPageCall = vi.fn(async () => {}), homes?: ReturnType<typeof cr
   };
   const panels = new DashboardPanels(
     { extensionUri, workspaceState } as never,
-    homes ?? { of: () => home, find, onChange: () => () => {} },
+    homes ?? { backendOf: () => home, find, onChange: () => () => {} },
     runPageCall,
     log,
   );
@@ -318,13 +318,13 @@ test('the dashboard of a removed topology goes to the next one of its name, not 
 
 test('what a command wants shown is sent once, after what the page needs to know for it', () => {
   const { panels } = setUp();
-  panels.open('t1', { drill: 7 });
+  panels.open('t1', { drillFaultAt: 7 });
   const panel = only(openedPanels);
   vi.advanceTimersByTime(150);
   expect(panel.sent).toEqual([]);
   panel.say({ kind: 'ready' });
   expect(panel.sent.map((m) => m.kind)).toEqual(['hydrate', 'open']);
-  expect(parseMessageToPage(panel.sent[1])).toEqual({ kind: 'open', drill: 7 });
+  expect(parseMessageToPage(panel.sent[1])).toEqual({ kind: 'open', drillFaultAt: 7 });
   panel.say({ kind: 'ready' });
   expect(panel.sent.map((m) => m.kind)).toEqual(['hydrate', 'open', 'hydrate']);
 });
@@ -357,7 +357,7 @@ test('engine trouble is told with its cause', () => {
   const failure = new Failure(text('The engine is not responding'), { why: 'ECONNRESET' });
   store.setEngineStatus({ kind: 'unavailable', name: 'default', failure });
   vi.advanceTimersByTime(150);
-  expect(panel.sent.at(-1)).toMatchObject({ kind: 'engine', trouble: { args: [{}, 'ECONNRESET'] } });
+  expect(panel.sent.at(-1)).toMatchObject({ kind: 'engine', engineError: { args: [{}, 'ECONNRESET'] } });
 });
 
 test('the tab of a removed topology closes, but not one whose engine was switched', () => {

@@ -122,9 +122,9 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
 test('it has one entry for saving and exporting, and one for sample traffic unless keys are left over', () => {
   const withServer = (sample: object): TopologySnapshot => {
     const node = observed(0, master());
-    if (node.answer.kind !== 'data') throw new Error('not a data node');
+    if (node.pollResult.kind !== 'data') throw new Error('not a data node');
     return topology('replication', [
-      { ...node, answer: { ...node.answer, server: { ...node.answer.server, ...sample } } },
+      { ...node, pollResult: { ...node.pollResult, server: { ...node.pollResult.server, ...sample } } },
     ]);
   };
   const twins = (sample: object): string[] => {

@@ -3,38 +3,38 @@
  */
 export interface ClusterEvidence {
   /** Keys in slots that have no owner or are open. */
-  readonly strayKeys?: readonly SlotKeys[] | undefined;
+  readonly keysInUnassignedOrOpenSlots?: readonly SlotKeyCount[] | undefined;
   /** Set for masters: keys in slots that it neither owns nor imports. */
-  readonly strandedKeys?: StrandedKeys | undefined;
+  readonly keysOutsideOwnSlots?: KeysOutsideOwnSlots | undefined;
   /** Whether this machine can reach the container's own address; undefined: not tried. */
-  readonly addressReachable?: boolean | undefined;
+  readonly isContainerAddressReachable?: boolean | undefined;
   /** Set if it announces an address at which it cannot be reached. */
-  readonly misannounced?: MisannouncedEvidence | undefined;
+  readonly wrongAnnouncedAddress?: WrongAnnouncedAddress | undefined;
   /** The ports of masters that its module `search` dials at 127.0.0.1, where nothing listens on them. */
-  readonly searchMisses?: readonly number[] | undefined;
+  readonly portsUnreachableBySearch?: readonly number[] | undefined;
   /** Whether a container beside it runs `--cluster create` for all nodes, without replicas. */
   readonly isMeantAsMaster?: boolean | undefined;
 }
 
 /** The address a node announces, and what is there instead of the node. */
-export interface MisannouncedEvidence {
+export interface WrongAnnouncedAddress {
   readonly ip: string;
   readonly port: number;
   /** Quotes whoever answered there, or the connection error. */
-  readonly met: string;
+  readonly replyOrError: string;
 }
 
-export interface SlotKeys {
+export interface SlotKeyCount {
   readonly slot: number;
   readonly keys: number;
 }
 
-export interface StrandedKeyCounts {
+export interface KeyCountsOutsideOwnSlots {
   readonly kind: 'found';
   readonly keys: number;
   /** Undefined if the server does not tell in which slots they are. */
-  readonly slots: readonly SlotKeys[] | undefined;
+  readonly slots: readonly SlotKeyCount[] | undefined;
 }
 
 /** `moving`: a migration may explain such keys. `unknown`: the server did not count them. */
-export type StrandedKeys = StrandedKeyCounts | { readonly kind: 'none' | 'moving' | 'unknown' };
+export type KeysOutsideOwnSlots = KeyCountsOutsideOwnSlots | { readonly kind: 'none' | 'moving' | 'unknown' };

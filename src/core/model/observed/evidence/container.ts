@@ -17,14 +17,14 @@ export interface NetworkEvidence {
   /** Its second address, if the network has IPv6. */
   readonly ipv6?: string | undefined;
   /** Whether the address is fixed. If not, it can change at the next start. */
-  readonly isFixed: boolean;
+  readonly isStatic: boolean;
 }
 
 export interface PortBindingEvidence {
-  readonly inside: number;
-  readonly outside: number;
+  readonly containerPort: number;
+  readonly hostPort: number;
   /** The address of the host; empty or 0.0.0.0 for all. */
-  readonly on: string;
+  readonly hostIp: string;
   /** Whether the engine chooses `hostPort` anew at each start. */
   readonly isRandom?: true;
 }
@@ -37,14 +37,14 @@ export interface ContainerEvidence extends ProcessFacts {
   readonly image: string;
   readonly imageId: string;
   /** Started with `--rm`: the engine deletes it, with its anonymous volumes, as soon as it stops. */
-  readonly deletedOnceStopped: boolean;
+  readonly isAutoRemoved: boolean;
   readonly networks: readonly NetworkEvidence[];
   /** The id of the container whose network it uses. */
-  readonly networkOwner?: string | undefined;
+  readonly networkContainerId?: string | undefined;
   /** The host names that resolve to it while it runs. */
-  readonly names?: readonly string[];
+  readonly hostNames?: readonly string[];
   readonly mounts: readonly ContainerMount[];
   readonly ports?: readonly PortBindingEvidence[];
   /** Another container that occupies a port this one publishes or, on the host's network, listens on. */
-  readonly portTaken?: { readonly port: number; readonly by: string } | undefined;
+  readonly portConflict?: { readonly port: number; readonly by: string } | undefined;
 }

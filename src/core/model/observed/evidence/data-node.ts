@@ -1,4 +1,4 @@
-import type { TimeSeriesUse } from '../time-series';
+import type { TimeSeriesCommandUsage } from '../time-series';
 import type { MaskedLogin, ServerAuthRules } from './auth-rules';
 
 /** The facts about a master or replica that responds, from INFO, CONFIG GET and MODULE LIST. */
@@ -14,8 +14,8 @@ export interface DataNodeEvidence {
    * are worst.
    */
   readonly counters?: ReplicationCounters | undefined;
-  readonly earlier?: ReplicationCounters | undefined;
-  readonly wrongClients?: MisdirectedCommandCounts | undefined;
+  readonly earlierCounters?: ReplicationCounters | undefined;
+  readonly misdirectedCommands?: MisdirectedCommandCounts | undefined;
   /** Commands that a failover needs and that the server does not know, for example because they were renamed. */
   readonly missingCommands?: readonly string[] | undefined;
   /** The modules that are not part of the server itself, sorted by name. */
@@ -23,11 +23,11 @@ export interface DataNodeEvidence {
   /** The version of its module `search`, as MODULE LIST reports it. */
   readonly searchVersion?: number | undefined;
   /** Only if its time series module has to be told about the cluster. */
-  readonly timeSeries?: TimeSeriesUse | undefined;
+  readonly timeSeries?: TimeSeriesCommandUsage | undefined;
   /** Set for masters. `unknown`: it refused the command that shows it. */
   readonly writesPaused?: boolean | 'unknown' | undefined;
   /** Whether the engine runs on another machine, so that ports published on its loopback address are out of reach. */
-  readonly engineIsAway?: boolean | undefined;
+  readonly isEngineRemote?: boolean | undefined;
 }
 
 /** How many commands a server has refused since it started, because their clients took it for something else. */
@@ -35,17 +35,17 @@ export interface MisdirectedCommandCounts {
   /** Requests for the map of a cluster, while cluster mode is off. */
   readonly cluster: number;
   /** Writes while it was a replica. */
-  readonly readOnly: number;
+  readonly writesToReplica: number;
   /** Commands whose keys are in several slots of its cluster. */
   readonly crossSlot: number;
 }
 
 export interface ConfigEvidence {
   /** Whether the server writes RDB snapshots on a schedule or keeps an append-only file. */
-  readonly persistent: boolean;
+  readonly hasPersistence: boolean;
   /** The directory it writes its data to. */
   readonly dir: string;
-  readonly access: ServerAuthRules;
+  readonly authRules: ServerAuthRules;
   /** How it logs in to its master; undefined: without a password. */
   readonly masterLogin: MaskedLogin | undefined;
   /** 0: a master accepts writes even without replicas. */
@@ -58,7 +58,7 @@ export interface ConfigEvidence {
   readonly announceHostname: string;
   readonly announceClientIp: string;
   /** The settings that make it announce another address or port than its own, with their values. */
-  readonly announced: Readonly<Record<string, string>>;
+  readonly announceSettings: Readonly<Record<string, string>>;
   /** `client-output-buffer-limit` for replicas as the server reports it, such as "268435456 67108864 60". */
   readonly replicaBufferLimit: string;
 }
@@ -74,7 +74,7 @@ export interface ReplicationCounters {
   /** Id of that stream. */
   readonly replicationId: string;
   /** Bytes per second that it is replicating, by its own measurement of the last two seconds. */
-  readonly currentRate?: number;
+  readonly currentBytesPerSecond?: number;
   /** The machine's memory in bytes. */
-  readonly machineMemory: number;
+  readonly systemMemoryBytes: number;
 }

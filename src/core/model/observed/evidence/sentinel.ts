@@ -3,14 +3,14 @@ import type { MaskedLogin } from './auth-rules';
 /** The facts about a sentinel, from SENTINEL MASTERS, SENTINEL CONFIG GET and its configuration file. */
 export interface SentinelEvidence {
   /** The masters that it monitors. */
-  readonly monitored?: readonly MonitoredMasterEvidence[] | undefined;
+  readonly monitoredMasters?: readonly MonitoredMasterEvidence[] | undefined;
   /**
    * Whether it may show an address for a master of which it has a host name, as it does if it resolves such names but
    * does not announce them.
    */
   readonly mayHideHostnames?: boolean | undefined;
   /** Its configuration file, which is read from its container. */
-  readonly file?: SentinelFileEvidence | undefined;
+  readonly sentinelConfigFile?: SentinelFileEvidence | undefined;
   /** Sentinels of other topologies that this one is mixed up with. */
   readonly foreignSentinels?: readonly ForeignSentinel[];
   /** Whether we have paused it around the start of an old master. */
@@ -35,7 +35,7 @@ export interface MonitoredMasterEvidence {
 export interface SentinelFileEvidence {
   readonly path: string;
   /** Names in `sentinel monitor` lines. */
-  readonly monitors: readonly string[];
+  readonly masterNames: readonly string[];
   /** Other settings in the file, each with the master name it applies to. */
   readonly settings: readonly { readonly setting: string; readonly name: string }[];
   /** How it logs in to the servers of each master name; names without a password are left out. */
@@ -43,7 +43,7 @@ export interface SentinelFileEvidence {
   /** How it logs in to other sentinels. */
   readonly peerLogin?: MaskedLogin | undefined;
   /** The commands that it sends under another name, in lower case. */
-  readonly renamed?: readonly string[];
+  readonly renamedCommands?: readonly string[];
   /** Whether a sentinel has ever saved its state in the file, as it does when it first starts. */
   readonly wasSaved?: boolean;
 }

@@ -6,8 +6,8 @@ export interface ServerEvidence extends AccessEvidence {
   /** As the server reports them or, if it cannot be asked, as far as its command and file set them. */
   readonly settings?: ObservedSettings | undefined;
   /** By how much `errors` have grown since the previous evidence. */
-  readonly newErrors?: ErrorCounts | undefined;
-  readonly client?: CliAccessEvidence | undefined;
+  readonly newErrorCounts?: ErrorCounts | undefined;
+  readonly cliAccess?: CliAccessEvidence | undefined;
 }
 
 /** How the user reaches a node from a shell, for the commands that we print. */
@@ -17,7 +17,7 @@ export interface CliAccessEvidence {
   /** The options with which our command line selects that engine; empty if it does so by itself. */
   readonly engineOptions?: readonly string[];
   /** The options of redis-cli: in the node's container, or else on this machine. */
-  readonly options: readonly string[];
+  readonly redisCliOptions: readonly string[];
   /** Undefined for the default user. */
   readonly user: string | undefined;
   /** Whether the user has to give it. */

@@ -6,7 +6,7 @@ import type { Persistence } from '../../spec';
  */
 export interface StartupEvidence {
   /** Undefined if the command and the file were not read, or not completely. */
-  readonly startsWith?: StartupChoices | undefined;
+  readonly settingsAtStart?: StartupChoices | undefined;
   /** Whether its command and configuration file are known to name no master. Read if it has lost its master. */
   readonly startsAsMaster?: boolean | undefined;
   /** Whether it runs in a container whose command, as far as we can tell, does not start it. */
@@ -14,9 +14,9 @@ export interface StartupEvidence {
   /** How a master will keep its data when it starts again, according to its command and configuration file. */
   readonly persistenceAtStart?: Persistence | undefined;
   /** For a master: the server that its command or file tells it to replicate. */
-  readonly followsAtStart?: { readonly ip: string; readonly port: number } | undefined;
+  readonly replicaOfAtStart?: { readonly ip: string; readonly port: number } | undefined;
   /** Whether every start gives a sentinel its id again, as a script does that copies its file. Read if another has that id. */
-  readonly getsIdAtStart?: boolean | undefined;
+  readonly getsSameIdAtStart?: boolean | undefined;
 }
 
 /** The settings of a data node that may be its owner's choice. */

@@ -9,7 +9,7 @@ import { type EngineEndpoint, resolveEngineEndpoint } from '../../../../../src/c
 import { openExecTunnel } from '../../../../../src/core/docker/exec/exec';
 import { Failure } from '../../../../../src/core/model/failure';
 import { requireContainer } from '../../../../../src/core/model/topology';
-import { cutOffNodes, removePartition } from '../../../../../src/topologies/partition/cut';
+import { cutOffNodes, removePartition } from '../../../../../src/topologies/partition/cut-off-nodes';
 import { planPartition } from '../../../../../src/topologies/partition/plan-partition';
 import { removeTopology } from '../../../../../src/topologies/removal/remove-topology';
 import { startNodes } from '../../../../../src/topologies/start-stop/lifecycle';
@@ -58,7 +58,7 @@ async function lifeOn(find: () => Promise<EngineEndpoint>): Promise<void> {
   try {
     const engine = await fixture.engine();
     const made = await fixture.create(await fixture.spec('replication', IMAGE));
-    expect(made.nodes.map((n) => n.answer.kind)).toEqual(['data', 'data', 'data']);
+    expect(made.nodes.map((n) => n.pollResult.kind)).toEqual(['data', 'data', 'data']);
     const [master, replica] = made.nodes;
     if (!master || !replica) throw new Error('no nodes');
 
@@ -109,14 +109,14 @@ test('an engine behind mutual TLS is reached by a context or by variables, but n
   };
   const fixture = new Fixture(undefined, { endpoint: () => endpoint('', named) });
   await fixture.engine();
-  expect(fixture.monitor.store.engine).toMatchObject({ kind: 'ready', name: second.tcp });
+  expect(fixture.monitor.store.engineStatus).toMatchObject({ kind: 'ready', name: second.tcp });
   await fixture.dispose();
 
   const stranger = new Fixture(undefined, {
     endpoint: () => endpoint(second.tcp, { DOCKER_TLS_VERIFY: '1' }),
   });
   await expect(stranger.engine()).rejects.toBeInstanceOf(Failure);
-  expect(stranger.monitor.store.engine).toMatchObject({
+  expect(stranger.monitor.store.engineStatus).toMatchObject({
     kind: 'unavailable',
     failure: { why: expect.stringMatching(/certificate/i) },
   });
@@ -157,14 +157,14 @@ test('an engine that ends and starts again is used again, by itself', async () =
   fixture.monitor.setViewing('test', 'all');
   const until = async (what: string, is: () => boolean) => {
     for (let i = 0; i < 200 && !is(); i++) await new Promise((r) => setTimeout(r, 100));
-    expect(is(), `${what}, but ${JSON.stringify(store.engine)}`).toBe(true);
+    expect(is(), `${what}, but ${JSON.stringify(store.engineStatus)}`).toBe(true);
   };
   await fixture.engine();
   await second.stop();
-  await until('said to be away', () => store.engine.kind === 'unavailable');
-  expect(store.engine).toMatchObject({ failure: { what: { args: [second.host] } } });
+  await until('said to be away', () => store.engineStatus.kind === 'unavailable');
+  expect(store.engineStatus).toMatchObject({ failure: { what: { args: [second.host] } } });
   await second.start();
-  await until('used again', () => store.engine.kind === 'ready');
+  await until('used again', () => store.engineStatus.kind === 'ready');
   const made = await fixture.create(await fixture.spec('replication', IMAGE));
   expect(made.state).toBe('complete');
   await removeTopology({ monitor: fixture.monitor, operation: work() }, made.id);

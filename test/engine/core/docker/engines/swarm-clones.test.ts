@@ -56,7 +56,12 @@ describe.each([
 
     const machine = requireTopologyExists(swarm.machines[2]);
     await machine[goAway]();
-    await window.see(id, 'the machine is away', 40_000, (now) => now.absentMachines?.[0]?.name === nameOf(3));
+    await window.see(
+      id,
+      'the machine is away',
+      40_000,
+      (now) => now.unreachableMachines?.[0]?.name === nameOf(3),
+    );
     const findings = async () =>
       (await status()).findings.map(({ what }: { what: string }) => what).join('\n');
     await expect.poll(findings, { timeout: 40_000 }).toContain(`The machine ${nameOf(3)} is not responding`);
@@ -79,7 +84,7 @@ describe.each([
     });
 
     await machine[comeBack]();
-    await window.see(id, 'it is back', 60_000, ({ absentMachines }) => !absentMachines);
+    await window.see(id, 'it is back', 60_000, ({ unreachableMachines: absentMachines }) => !absentMachines);
     await expect.poll(() => swarm.manager.docker('node', 'ls'), { timeout: 60_000 }).not.toContain('Down');
     expect(await lab('up', 'shop')).toMatchObject({ code: 0 });
     expect((await status()).nodes).toHaveLength(3);
@@ -122,7 +127,7 @@ describe.each([
     await machine.docker('swarm', 'leave');
     await machine.docker('swarm', 'join', '--token', token, '10.213.0.11:2377');
     const fresh = new Fixture(testLog, { endpoint });
-    const { machines, absentMachines } = await fresh.engine();
+    const { respondingMachineNames: machines, unreachableMachines: absentMachines } = await fresh.engine();
     fresh.monitor.dispose();
     expect((await swarm.manager.docker('node', 'ls', '-q')).trim().split('\n')).toHaveLength(4);
     expect([machines, absentMachines]).toEqual([[1, 2, 3].map(nameOf), []]);

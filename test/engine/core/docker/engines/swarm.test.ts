@@ -96,7 +96,7 @@ testRows<[TopologyShape]>([['cluster'], ['replication'], ['sentinel']])(
     const made = await fixture.create(await fixture.spec(shape, IMAGE));
     expect(made.state).toBe('complete');
     for (const roles of TRIOS[shape]) {
-      const trio = made.nodes.filter(({ intended }) => roles.includes(intended));
+      const trio = made.nodes.filter(({ intendedRole: intended }) => roles.includes(intended));
       expect(machinesOf(trio)).toEqual(['machine-1', 'machine-2', 'machine-3']);
     }
     await runFailover({ monitor: fixture.monitor, operation: work() }, made.id, master(made, 0).id);
@@ -122,7 +122,7 @@ test('a firewall that blocks the network between machines is named, and nothing 
   const blocked = /^Containers on machine-\d cannot reach those on machine-\d: 10\.[\d.:]+ no response$/;
   const addition = await prepareNodeAddition(app.monitor, made.id, {
     kind: 'replica',
-    of: master(made, 0).id,
+    masterId: master(made, 0).id,
   });
   await Promise.all([
     expect(growTopology(app, made, addition, work())).rejects.toThrow(blocked),
@@ -209,20 +209,20 @@ test('a machine that falls silent is one event within seconds; what is removed m
   const { id } = await fixture.create(await fixture.spec('replication', IMAGE));
   const activityLogs = new ActivityLogs(fixture.monitor);
   const events = () =>
-    activityLogs.latest(id, 20).flatMap(({ kind, what }) => (kind === 'engine' ? render(what) : []));
+    activityLogs.latestEntries(id, 20).flatMap(({ kind, what }) => (kind === 'engine' ? render(what) : []));
   await fixture.see(id, 'all nodes respond', 10_000, ({ nodes }) =>
-    nodes.every(({ answer }) => answer.kind === 'data'),
+    nodes.every(({ pollResult }) => pollResult.kind === 'data'),
   );
   const machine = swarm.machines[1];
   await machine?.unplug();
   // Three seconds if the processors are free. Without asking the engine at once, it takes thirty.
   await fixture.see(id, 'the machine is away', 12_000, ({ nodes }) =>
-    nodes.some(({ container }) => container?.machineIsAway),
+    nodes.some(({ container }) => container?.isMachineUnreachable),
   );
   expect(events()).toEqual(['machine-2 is not responding: 1 replica']);
   await machine?.plugIn();
   await fixture.see(id, 'it is back', 60_000, ({ nodes }) =>
-    nodes.every(({ answer }) => answer.kind === 'data'),
+    nodes.every(({ pollResult }) => pollResult.kind === 'data'),
   );
   expect(events()).toEqual(['machine-2 is not responding: 1 replica', 'machine-2 responds again']);
 
@@ -256,7 +256,9 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   const lost = nodes.filter(({ container }) => container?.machine === machine.name).map((node) => node.id);
   await machine.fail();
   await fixture.see(id, 'all slots served by the other machines', 60_000, (now) => {
-    const silent = now.nodes.filter(({ container }) => container?.machineIsAway).map((node) => node.id);
+    const silent = now.nodes
+      .filter(({ container }) => container?.isMachineUnreachable)
+      .map((node) => node.id);
     return silent.join() === lost.join() && slotOwners(now).unservedCount === 0;
   });
 
@@ -270,19 +272,23 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   // Who connects now knows from the managers that nodes may be missing.
   const late = new Fixture(testLog, { endpoint });
   await late.engine();
-  const isMissing = ({ unseenMachines }: TopologySnapshot) => unseenMachines?.join() === machine.name;
+  const isMissing = ({ machinesDownAtConnect: unseenMachines }: TopologySnapshot) =>
+    unseenMachines?.join() === machine.name;
   await late.see(id, `${machine.name} is missing`, 60_000, isMissing);
 
   await machine.recover();
   await late.see(id, 'it takes part', 60_000, ({ nodes }) => nodes.length === 6);
   late.monitor.dispose();
-  const isBack = ({ nodes }: TopologySnapshot) => nodes.every(({ container }) => !container?.machineIsAway);
+  const isBack = ({ nodes }: TopologySnapshot) =>
+    nodes.every(({ container }) => !container?.isMachineUnreachable);
   await fixture.see(id, `${machine.name} is back`, 60_000, isBack);
   await repairFinding('machine-stopped');
   await fixture.see(id, 'its nodes are replicas', 60_000, (now) =>
-    now.nodes.every(({ id, answer }) => {
-      const facts = answer.kind === 'data' ? answer.replication : undefined;
-      return facts?.role === 'replica' ? facts.link === 'up' : facts?.role === 'master' && !lost.includes(id);
+    now.nodes.every(({ id, pollResult }) => {
+      const facts = pollResult.kind === 'data' ? pollResult.replication : undefined;
+      return facts?.role === 'replica'
+        ? facts.linkStatus === 'up'
+        : facts?.role === 'master' && !lost.includes(id);
     }),
   );
   // Another machine has two of the three masters now.
@@ -317,7 +323,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
 
   const addition = await prepareNodeAddition(app.monitor, (await now()).id, {
     kind: 'replica',
-    of: master(await now(), 0).id,
+    masterId: master(await now(), 0).id,
   });
   await growTopology(app, await now(), addition, work());
   expect(machinesOf((await now()).nodes.filter(({ shard }) => shard === 0))).toEqual([
@@ -332,11 +338,11 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
 
   await swarm.manager.fail();
   await fixture.see(id, 'all slots served by the other machines', 60_000, (t) => {
-    const left = t.nodes.filter(({ container }) => !container?.machineIsAway);
+    const left = t.nodes.filter(({ container }) => !container?.isMachineUnreachable);
     return (
       left.length === 4 &&
       slotOwners(t).unservedCount === 0 &&
-      left.every(({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'ok')
+      left.every(({ pollResult }) => pollResult.kind === 'data' && pollResult.cluster?.state === 'ok')
     );
   });
   expect(await harm(fixture, id, 1)).toEqual(UNHARMED);
@@ -344,7 +350,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
 
   await swarm.manager.recover();
   await fixture.see(id, 'the manager is back', 60_000, (t) =>
-    t.nodes.every((n) => !n.container?.machineIsAway),
+    t.nodes.every((n) => !n.container?.isMachineUnreachable),
   );
   await deleteBackupsOf(app, await now());
   await removeInAnyCase(app, await now(), work());

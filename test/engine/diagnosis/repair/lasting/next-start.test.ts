@@ -10,10 +10,10 @@ import { render } from '../../../../../src/core/model/text';
 import { groupAsOneTopology } from '../../../../../src/diagnosis/discovery/explicit-groups';
 import { prepareRepair } from '../../../../../src/diagnosis/repair/prepare-repair';
 import {
-  editsForUnreadNodes,
+  editsForUnreadableFiles,
   examineForRepair,
   type FindingRepairPlan,
-  readLastingEdits,
+  readPermanentEdits,
 } from '../../../../../src/diagnosis/repair/preview-repairs';
 import { executeRepairPlan } from '../../../../../src/diagnosis/repair/run-repair';
 import { plannedSettings } from '../../../../../src/diagnosis/repair-plans/planned-settings';
@@ -184,7 +184,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
 
   const movesData = setup.repairs.some(({ kind }) => kind === 'recreateWithVolume');
   if (movesData) expect(await cli('a', 'SET', 'kept', 'yes')).toBe('OK');
-  const plans: Pick<FindingRepairPlan, 'edits'>[] = [];
+  const plans: Pick<FindingRepairPlan, 'permanentEdits'>[] = [];
   const settings: string[][] = [];
   for (const written of setup.repairs) {
     await hand.discover();
@@ -199,7 +199,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
             : value,
     );
     const plan = agreed(await prepareRepair(hand.app, topology.id, repair));
-    plans.push({ edits: await readLastingEdits(hand.app, topology, plan) });
+    plans.push({ permanentEdits: await readPermanentEdits(hand.app, topology, plan) });
     for (const { nodeId, name, values, isPassword } of plannedSettings(plan)) {
       const [server = ''] = servers.find(([one]) => hand.node(one).id === nodeId) ?? [];
       if (!isPassword && !/^(replicaof|sentinel)/.test(name))
@@ -207,7 +207,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
     }
     await executeRepairPlan({ ...hand.app, resolveConflict: async () => 'leave' }, topology.id, plan, work());
   }
-  const advice = editsForUnreadNodes(plans, undefined).map((edit) => render(edit));
+  const advice = editsForUnreadableFiles(plans, undefined).map((edit) => render(edit));
   const readSettings = (): Promise<string[]> =>
     Promise.all(
       settings.map(([server = '', name = '']) => cli(server, 'CONFIG', 'GET', name.split(' ')[0] ?? '')),

@@ -26,7 +26,7 @@ async function writingTo(
   const writer = (async () => {
     for (let i = 0; isWriting; i++) {
       // A demotion disconnects the clients.
-      const [reply] = await connection.batch([['SET', prefix + i, 'v']], 60_000).catch(() => []);
+      const [reply] = await connection.runAllSettled([['SET', prefix + i, 'v']], 60_000).catch(() => []);
       if (reply === 'OK') acknowledged++;
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
@@ -53,7 +53,12 @@ test('the backup of a master that the sentinels have replaced has every write th
   await project.says('b', 'SET old 1', /OK/);
   const [finding = ''] = /two-masters-\w+/.exec(await project.repair('b')) ?? [];
   const written = await writingTo(project, 'b', 'k', () =>
-    repairTopology(project.app, project.of('b').id, { finding }, { ...work(), acceptLoss: true }),
+    repairTopology(
+      project.app,
+      project.of('b').id,
+      { findingNameOrId: finding },
+      { ...work(), acceptLoss: true },
+    ),
   );
   expect(await project.cli('b', 'KEYS', '*')).toBe('new');
   expect(await keysInBackups(project)).toEqual([written + 1]);

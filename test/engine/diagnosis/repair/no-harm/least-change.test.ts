@@ -94,7 +94,7 @@ test.each([
     const { mount } = await project.config('replicaof a 6379\n');
     await project.service('b', command, { mount: mount + mode });
     const { plans } = await planRepairs(project.app, (await project.look('b')).id, {});
-    const shown = plans.flatMap(({ plan }) => [...plan.costs, ...plan.steps.map(({ what }) => what)]);
+    const shown = plans.flatMap(({ plan }) => [...plan.sideEffects, ...plan.steps.map(({ what }) => what)]);
     expect(shown.map((line) => render(line)).join()).toContain(reason);
     expect(shown.map((line) => render(line)).join()).not.toContain('saved');
     expect(await project.repair('b')).toContain(reason);
@@ -145,7 +145,7 @@ test('a sentinel gets a password that we were given if no other will do, and pla
   await project.logIn('master', { password: 'given' });
   const warning = `These sentinels store the password as plain text in their configuration files: ${project.name('s')}.`;
   const { plans } = await planRepairs(project.app, (await project.look('master')).id, {});
-  expect(plans.flatMap(({ plan }) => plan.costs.map((line) => render(line))).join()).toContain(warning);
+  expect(plans.flatMap(({ plan }) => plan.sideEffects.map((line) => render(line))).join()).toContain(warning);
   expect(await project.repair('master')).toContain(warning);
   await project.says('s', '-p 26379 INFO sentinel', /status=ok/);
   expect(await file.read()).toMatch(/auth-pass main "?given/);
@@ -161,7 +161,7 @@ test('for mere advice, a container is recreated only if the finding is named', {
   const before = await containerId();
   const [, finding] = /only if you specify it by name: (.*)/.exec(await project.repair('a')) ?? [];
   expect(await containerId()).toBe(before);
-  await repairTopology(project.app, project.of('a').id, { finding }, work());
+  await repairTopology(project.app, project.of('a').id, { findingNameOrId: finding }, work());
   expect(await containerId()).not.toBe(before);
 });
 
@@ -210,7 +210,7 @@ test('what a sentinel has saved in a mounted folder is not left for the user to 
     `sentinel monitor main ${await project.ip('a')} 6379 1\nsentinel auth-pass main old`,
   );
   await project.service('s', 'redis-sentinel /conf/server.conf', file);
-  const { edits } = await repairTopology(project.app, (await project.look('a')).id, {}, work());
+  const { manualEdits: edits } = await repairTopology(project.app, (await project.look('a')).id, {}, work());
   expect(await file.read()).toContain('auth-pass main current');
   expect(edits).toEqual([]);
 });

@@ -153,7 +153,7 @@ export function testEntry(title: string, program: Program): void {
   if (!tested) throw new Error(`The catalog has no tested entry ${title}`);
   const cures = program.incurable ? 'cures, but for what it calls incurable,' : 'cures';
   describe(title, () => {
-    for (const failure of tested.fixedFailures)
+    for (const failure of tested.failuresWithTestedCode)
       test(`the printed code ${cures} ${failure}`, LONG, ({ expect }) =>
         expectCured(expect, { ...program, title, failure }),
       );
@@ -161,7 +161,7 @@ export function testEntry(title: string, program: Program): void {
       test(`the printed code ${cures} ${variant.failure} ${variant.title}`, LONG, ({ expect }) =>
         expectCured(expect, { ...program, ...variant }),
       );
-    for (const failure of tested.survivedFailures ?? [])
+    for (const failure of tested.failuresSurvivedByDefault ?? [])
       test(`it needs no advice for ${failure}`, LONG, async ({ expect }) => {
         const { topology, fault } = SITUATIONS[failure];
         const command = await program.command(

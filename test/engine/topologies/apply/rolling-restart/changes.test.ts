@@ -19,7 +19,9 @@ const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
 const LONG = { timeout: 240_000 };
-const adding = (...add: string[]): RollingRestartChange => ({ config: { remove: [], add } });
+const adding = (...add: string[]): RollingRestartChange => ({
+  config: { directivesToRemove: [], linesToAdd: add },
+});
 
 async function expectRefusal(
   topology: TopologySnapshot,
@@ -28,7 +30,7 @@ async function expectRefusal(
 ): Promise<void> {
   const state = async (): Promise<unknown[]> => [
     (await pollTopology(fixture.monitor, topology.id))?.nodes.map(
-      ({ answer }) => 'server' in answer && answer.server.runId,
+      ({ pollResult }) => 'server' in pollResult && pollResult.server.runId,
     ),
     await containersOf(fixture, topology),
     await backupsOf(fixture, topology),
@@ -42,7 +44,7 @@ async function expectRefusal(
 
 test('refuses impossible changes without restarting a node', LONG, () =>
   withTopology(fixture, 'replication', { image: 'redis:8.0', replicas: 0 }, async (topology) => {
-    await (await fixture.monitor.connectionTo(node(topology, isMaster).id)).batch([
+    await (await fixture.monitor.connectionTo(node(topology, isMaster).id)).runAllSettled([
       ['SELECT', '9'],
       ['SET', 'k', 'v'],
       ['SELECT', '0'],
@@ -82,7 +84,7 @@ test(
       async (topology) => {
         const restart = async (change: RollingRestartChange): Promise<number> =>
           (await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, change))
-            .restarted.length;
+            .restartedNodeNames.length;
         const values = (name: string): Promise<string[]> =>
           Promise.all(
             topology.nodes.map(async (one) => String(await fixture.run(one, 'CONFIG', 'GET', name))),
@@ -92,7 +94,9 @@ test(
           const change = adding('databases 32', 'rename-command LOLWUT ""');
           expect([await restart(change), await restart(change)]).toEqual([2, 0]);
           expect(await values('databases')).toEqual(['databases,32', 'databases,32']);
-          expect(await restart({ config: { remove: ['rename-command'], add: [] } })).toBe(2);
+          expect(await restart({ config: { directivesToRemove: ['rename-command'], linesToAdd: [] } })).toBe(
+            2,
+          );
         });
         for (const one of topology.nodes) expect(await fixture.run(one, 'LOLWUT')).toContain('Redis ver');
         expect(await values('hz')).toEqual(['hz,11', 'hz,11']);
@@ -103,7 +107,7 @@ test(
 test('restores a node that does not start although the trial passed', { tags: ['core'], ...LONG }, () =>
   withTopology(fixture, 'replication', { replicas: 0, persistence: 'none' }, (topology) =>
     keepingData(fixture, topology, async () => {
-      const passed = { canDowngrade: undefined, notes: [], settings: new Map() };
+      const passed = { canDowngrade: undefined, consequences: [], reportedSettings: new Map() };
       await expect(
         rollingRestart(
           { monitor: fixture.monitor, operation: work() },
@@ -153,7 +157,7 @@ test('a downgrade that the check reports as possible succeeds', { tags: ['releas
               { image },
               checked,
             )
-          ).restarted,
+          ).restartedNodeNames,
         ).toHaveLength(1);
       }
     }),

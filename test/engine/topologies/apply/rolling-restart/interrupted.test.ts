@@ -22,7 +22,10 @@ afterAll(() => fixture.dispose(), 60_000);
 const PROGRAM = fileURLToPath(new URL('./restart-until-killed.ts', import.meta.url));
 
 /** Redis 7.0 does not start with this line, so a restored container needs its old file too. */
-const change = { image: 'valkey/valkey:9', config: { remove: [], add: ['availability-zone a'] } };
+const change = {
+  image: 'valkey/valkey:9',
+  config: { directivesToRemove: [], linesToAdd: ['availability-zone a'] },
+};
 
 const POINTS = {
   trial: ['^Testing', '/containers/.*/start'],
@@ -51,7 +54,7 @@ function finishesAfter(
     expect(versions(fixture.get(topology.id))).toEqual(['valkey 9']);
     expect(await containersOf(fixture, topology)).toEqual(containers);
     // No backup is unfinished, or in the new format.
-    const { saved } = await listBackups(await fixture.engine());
+    const { completed: saved } = await listBackups(await fixture.engine());
     const servers = (await backupsOf(fixture, topology)).map(
       (id) => saved.find((one) => one.id === id)?.server,
     );

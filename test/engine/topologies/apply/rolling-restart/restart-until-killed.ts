@@ -19,8 +19,8 @@ async function main(): Promise<void> {
     reach(`${call.method} ${call.path}`);
     return dial(call, done);
   };
-  const { batch } = NodeConnection.prototype;
-  NodeConnection.prototype.batch = function (commands, timeoutMs) {
+  const { runAllSettled: batch } = NodeConnection.prototype;
+  NodeConnection.prototype.runAllSettled = function (commands, timeoutMs) {
     reach(commands.flat().join(' '));
     return batch.call(this, commands, timeoutMs);
   };

@@ -38,11 +38,14 @@ function upgrade(
       expect(checking.steps.filter((step) => step.startsWith('Testing a downgrade'))).toHaveLength(1);
       expect(checked.canDowngrade).toBe(false);
       const done = await rollingRestart({ monitor: fixture.monitor, operation: work() }, id, change, checked);
-      expect(done.notes).toEqual(checked.notes);
+      expect(done.notes).toEqual(checked.consequences);
       return done;
     });
-    expect(outcome).toMatchObject({ failovers, backup: { server: expect.stringContaining('redis 7.0') } });
-    expect(outcome.restarted.toSorted()).toEqual(nodes.map(({ name }) => name).sort());
+    expect(outcome).toMatchObject({
+      failoverCount: failovers,
+      backup: { server: expect.stringContaining('redis 7.0') },
+    });
+    expect(outcome.restartedNodeNames.toSorted()).toEqual(nodes.map(({ name }) => name).sort());
     expect(versions(fixture.get(id))).toEqual([server]);
     expect(await containersOf(fixture, topology)).toEqual(containers);
     await fixture.see(id, 'healthy', 30_000, (now) => topologyHealth(now).level === 'ok');
@@ -50,8 +53,8 @@ function upgrade(
     for (const one of nodes)
       expect(await refused(fixture.monitor, one, app, ['CLIENT SETINFO lib-name x'])).toEqual([]);
     expect(await rollingRestart({ monitor: fixture.monitor, operation: work() }, id, change)).toEqual({
-      restarted: [],
-      failovers: 0,
+      restartedNodeNames: [],
+      failoverCount: 0,
       notes: [],
     });
     // The files that a server has written among older peers must still let it start.

@@ -13,7 +13,7 @@ export async function saysTo(
 ): Promise<RedisReply> {
   const target = monitor.targetTo(node.id);
   if (!target) throw new Error(`no way to ${node.name}`);
-  const connection = new NodeConnection({ ...target, login: async () => login });
+  const connection = new NodeConnection({ ...target, readLogin: async () => login });
   try {
     return await connection.run(command);
   } catch (error) {

@@ -100,7 +100,7 @@ onServers('valkey/valkey:9.1', (image) => {
     await runFailover({ monitor: fixture.monitor, operation: work() }, id, undefined);
     const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
     expect(now.id).not.toBe(first.id);
-    await add(id, { kind: 'replica', of: now.id });
+    await add(id, { kind: 'replica', masterId: now.id });
     await assertHealthy(id);
     await removeTopology({ monitor: fixture.monitor, operation: work() }, id);
   });
@@ -109,7 +109,7 @@ onServers('valkey/valkey:9.1', (image) => {
     const spec = await fixture.spec('sentinel', image, { auth: 'users', ...quickFailover(2000) });
     const { id, nodes } = await fixture.create(spec);
     const app = await login(id, 'app');
-    const sentinel = node(fixture.get(id), (n) => n.intended === 'sentinel');
+    const sentinel = node(fixture.get(id), (n) => n.intendedRole === 'sentinel');
     const old = node(fixture.get(id), (n) => observedRole(n) === 'master');
     expect(await saysTo(fixture.monitor, sentinel, undefined, 'SENTINEL', 'MASTERS')).toMatch(/^NOAUTH/);
     expect(
@@ -132,9 +132,11 @@ onServers('valkey/valkey:9.1', (image) => {
     expect(await saysTo(fixture.monitor, promoted, app, 'SET', 'k', 'w')).toBe('OK');
     await startNodes({ monitor: fixture.monitor, operation: work() }, [old.id]);
     await fixture.see(id, 'the old master follows the new one', 40_000, (s) => {
-      const { answer } = node(s, (n) => n.id === old.id);
+      const { pollResult } = node(s, (n) => n.id === old.id);
       return (
-        answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up'
+        pollResult.kind === 'data' &&
+        pollResult.replication.role === 'replica' &&
+        pollResult.replication.linkStatus === 'up'
       );
     });
     await assertHealthy(id);
@@ -176,7 +178,7 @@ onServers('valkey/valkey:9.1', (image) => {
       ]),
     ).toEqual([...ADMINISTRATION, 'CLUSTER RESET', 'MIGRATE h 1 k 0 1']);
     await runFailover({ monitor: fixture.monitor, operation: work() }, id, a.id);
-    await add(id, { kind: 'replica', of: b.id });
+    await add(id, { kind: 'replica', masterId: b.id });
     expect(
       topologyStructure(fixture.get(id)).shards.find((s) => s.master?.id === b.id)?.replicas,
     ).toHaveLength(2);
@@ -200,7 +202,7 @@ testRows<[string]>([forRelease(['redis:7.0']), forRelease(['valkey/valkey:9.1'])
       expect(await other.monitor.credentials.secretsOf(id)).toEqual(
         await fixture.monitor.credentials.secretsOf(id),
       );
-      expect(other.get(id).nodes.filter((n) => n.answer.kind === 'unreachable')).toEqual([]);
+      expect(other.get(id).nodes.filter((n) => n.pollResult.kind === 'unreachable')).toEqual([]);
     } finally {
       await other.dispose();
     }

@@ -29,7 +29,7 @@ const priorityOf = async (node: NodeSnapshot) =>
 /** How many keys each backup of a topology has. They are removed after the test. */
 async function backupsOf(t: TopologySnapshot): Promise<number[]> {
   const engine = await monitor.connect();
-  const own = (await listBackups(engine)).saved.filter(({ topology }) => topology.id === t.id);
+  const own = (await listBackups(engine)).completed.filter(({ topology }) => topology.id === t.id);
   for (const { id } of own) onTestFinished(() => deleteBackup(engine, id));
   return own.map(totalBackupKeys);
 }

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../../src/core/model/text';
 import { masterChosenBySentinels, requireContainer } from '../../../../../src/core/model/topology';
 import { executeDrill } from '../../../../../src/drills/drill/run-drill';
-import { postponeSentinelFailover } from '../../../../../src/topologies/holds/holds';
+import { postponeSentinelFailover } from '../../../../../src/topologies/promotion-blocks/promotion-blocks';
 import {
   killNodes,
   restartNodes,
@@ -27,7 +27,7 @@ const IMAGE = 'redis:8.8';
 const { fixture, create, put, replicated } = topologiesPerTest();
 const { monitor } = fixture;
 const waits = async ({ id }: TopologySnapshot) =>
-  allSentinelViews(await monitor.query(id)).map(({ view }) => view.downAfterMs);
+  allSentinelViews(await monitor.queryNodesOrThrow(id)).map(({ view }) => view.downAfterMs);
 
 test('a pair in which only the replica saves keeps its keys through stop and start', { tags: ['core'] }, () =>
   replay('hand-made replication none+aof: add: stop 0+1, start 0+1', IMAGE),
@@ -44,7 +44,7 @@ test('a master and its replicas can be started by three commands at once', async
   await put(headOf(t), 100);
   await succeed('stop', t.name, ...nodes.map(({ name }) => name));
   await Promise.all(nodes.map(({ name }) => succeed('start', t.name, name)));
-  await monitor.relist();
+  await monitor.relistTopologies();
   for (const node of nodes) await expect.poll(() => fixture.run(node, 'DBSIZE')).toBe(100);
 });
 
@@ -93,7 +93,7 @@ test.each([
   await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', `${msPerKey}000`);
   const canceled = new AbortController();
   const restart = expect(
-    restartNodes({ monitor, operation: { signal: canceled.signal, step() {} } }, [headOf(t).id]),
+    restartNodes({ monitor, operation: { signal: canceled.signal, reportStep() {} } }, [headOf(t).id]),
   ).rejects.toThrow(error);
   await expect.poll(() => docker('logs')).toContain('Saving the final RDB');
   canceled.abort();
@@ -107,7 +107,7 @@ test('sentinels fail over during the restart of a drill', async () => {
   await put(headOf(t), 100);
   await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', '50000');
   await executeDrill(monitor, t.id, headOf(t).id, 'restart', { ...work(), report: () => {} });
-  expect(masterChosenBySentinels(await monitor.query(t.id))?.id).toBe(replicasOf(t)[0]?.id);
+  expect(masterChosenBySentinels(await monitor.queryNodesOrThrow(t.id))?.id).toBe(replicasOf(t)[0]?.id);
 });
 
 test.each([
@@ -117,10 +117,10 @@ test.each([
   '%s ends the wait that an interrupted restart has left on the sentinels',
   async (command, words, count) => {
     const t = await create('sentinel', IMAGE, { replicas: 1, downAfterMs: 15_000 });
-    await postponeSentinelFailover(monitor, await monitor.query(t.id));
+    await postponeSentinelFailover(monitor, await monitor.queryNodesOrThrow(t.id));
     expect(await waits(t)).toContain(120_001);
     await succeed(command, t.name, ...words);
-    await monitor.relist();
+    await monitor.relistTopologies();
     expect(await waits(t)).toEqual(Array(count).fill(15_000));
   },
 );
@@ -167,7 +167,7 @@ testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['resta
     // It forgets its position, so only its keys tell that it has everything.
     await fixture.run(replica, 'CONFIG', 'REWRITE');
     await run('docker', ['restart', requireContainer(replica).id], { timeoutMs: 30_000 });
-    await monitor.relist();
+    await monitor.relistTopologies();
     await expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String)).toBe(100);
     const pausesAtComparison: string[] = [];
     const step = (what: Text): void => {
@@ -176,7 +176,7 @@ testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['resta
       const stats = String(execFileSync('docker', [...cli, 'INFO', 'commandstats']));
       pausesAtComparison.push(/client\|pause:calls=\d+/.exec(stats)?.[0] ?? 'none');
     };
-    const remarks = await act({ monitor, operation: { ...work(), step } }, [headOf(t).id]);
+    const remarks = await act({ monitor, operation: { ...work(), reportStep: step } }, [headOf(t).id]);
     expect(remarks.map(({ what }) => render(what))).toEqual([]);
     expect(pausesAtComparison).toEqual(['none']);
   },
@@ -199,6 +199,6 @@ test('a replica that was stopped during a failover follows the new master', asyn
   await stopNodes({ monitor, operation: work() }, [absent.id]);
   await succeed('failover', t.name, heir.name);
   await succeed('--timeout', '30s', 'start', t.name, '--wait');
-  await monitor.relist();
+  await monitor.relistTopologies();
   expect(await fixture.run(absent, 'INFO', 'replication')).toContain(`master_port:${heir.port}`);
 });

@@ -13,7 +13,10 @@ import { PASSWORD_PLACEHOLDER } from '../../../../../src/diagnosis/repair-plans/
 import { generateUserPasswords } from '../../../../../src/topologies/create/new-secrets';
 import { planTopology } from '../../../../../src/topologies/create/plan-topology';
 import { networkExposureWarnings } from '../../../../../src/topologies/create/spec-summary';
-import { dataAuthLines, sentinelAuthLines } from '../../../../../src/topologies/server-config/server-config';
+import {
+  dataNodeAuthLines,
+  sentinelAuthLines,
+} from '../../../../../src/topologies/server-config/server-config';
 import { migrateAuthArgs } from '../../../../../src/topologies/slots/migrate-keys';
 
 const users = { admin: 'AdminWord', app: 'AppWord', replication: 'ReplWord', sentinel: 'SentWord' };
@@ -34,22 +37,22 @@ describe('the lines that make users', () => {
     '%s: the default user is off and has no password',
     (shape) => {
       for (const lines of [
-        dataAuthLines(spec(shape), { users }, redis8),
-        sentinelAuthLines(spec(shape), { users }, redis8),
+        dataNodeAuthLines(spec(shape), { userPasswords: users }, redis8),
+        sentinelAuthLines(spec(shape), { userPasswords: users }, redis8),
       ])
         expect(lineOf(lines, 'default')).toMatch(/^user default off resetpass (?!.*(\bon\b|nopass|[>#]))/);
     },
   );
 
   test('each user has its own password, and replicas log in to their master as the user replication', () => {
-    const lines = dataAuthLines(spec('sentinel'), { users }, redis8);
+    const lines = dataNodeAuthLines(spec('sentinel'), { userPasswords: users }, redis8);
     for (const [user, word] of Object.entries(users)) expect(lineOf(lines, user)).toContain(` on >${word} `);
     expect(lines).toEqual(expect.arrayContaining(['masteruser replication', 'masterauth ReplWord']));
     expect(lines.join(' ')).not.toContain('requirepass');
   });
 
   test('sentinels have no replication user, and log in to each other as the user sentinel', () => {
-    const lines = sentinelAuthLines(spec('sentinel'), { users }, redis8);
+    const lines = sentinelAuthLines(spec('sentinel'), { userPasswords: users }, redis8);
     expect(lineOf(lines, 'replication')).toBe('');
     expect(lines).toEqual(
       expect.arrayContaining(['sentinel sentinel-user sentinel', 'sentinel sentinel-pass SentWord']),
@@ -57,7 +60,9 @@ describe('the lines that make users', () => {
   });
 
   test('a cluster gets no sentinel user', () =>
-    expect(lineOf(dataAuthLines(spec('cluster'), { users }, redis8), 'sentinel')).toBe(''));
+    expect(lineOf(dataNodeAuthLines(spec('cluster'), { userPasswords: users }, redis8), 'sentinel')).toBe(
+      '',
+    ));
 
   test.each([
     [version('redis', 7, 0), false, false],
@@ -66,17 +71,20 @@ describe('the lines that make users', () => {
     [version('valkey', 8, 1), true, false],
     [version('valkey', 9, 1), true, true],
   ])('%o: rules name only what the server knows', (server, setinfo, syncslots) => {
-    const lines = dataAuthLines(spec('cluster'), { users }, server);
+    const lines = dataNodeAuthLines(spec('cluster'), { userPasswords: users }, server);
     expect(lineOf(lines, 'app').includes('+client|setinfo')).toBe(setinfo);
     expect(lineOf(lines, 'replication').includes('+cluster|syncslots')).toBe(syncslots);
-    expect(lineOf(dataAuthLines(spec('replication'), { users }, server), 'replication')).not.toContain(
-      '@write',
-    );
+    expect(
+      lineOf(dataNodeAuthLines(spec('replication'), { userPasswords: users }, server), 'replication'),
+    ).not.toContain('@write');
   });
 
   test('the app user gets full, read-write or read-only rights, and read-write by default', () => {
     const app = (appRights?: Spec['appRights']) =>
-      lineOf(dataAuthLines(spec('replication', appRights && { appRights }), { users }, redis8), 'app');
+      lineOf(
+        dataNodeAuthLines(spec('replication', appRights && { appRights }), { userPasswords: users }, redis8),
+        'app',
+      );
     expect(app('full')).toBe('user app on >AppWord ~* &* +@all');
     expect(app('readOnly')).toContain(' %R~* &* -@all +@read ');
     expect(app()).toBe(app('readWrite'));
@@ -90,7 +98,7 @@ test('every node, sentinels too, gets the users file, and none does if there is 
       id: 'abcdef0123456789',
       spec: spec('sentinel', changes),
       secrets,
-      server: redis8,
+      serverVersion: redis8,
       addresses: Array.from({ length: nodeCount(spec('sentinel')) }, (_, i) => `10.0.0.${i + 2}`),
       randomId: () => '0'.repeat(40),
     }).nodes.map((n) => n.files.find((f) => f.name === '.topology-users')?.content);
@@ -105,7 +113,7 @@ test('the users file is read back as written, and rejected if a user or password
 });
 
 test('the admin login and the AUTH arguments of MIGRATE depend on whether there are users or only a password', () => {
-  expect(adminLogin({ users }, 'sentinel')).toEqual({ user: 'admin', password: 'AdminWord' });
+  expect(adminLogin({ userPasswords: users }, 'sentinel')).toEqual({ user: 'admin', password: 'AdminWord' });
   expect(adminLogin({ password: 'x' }, 'master')).toEqual({ password: 'x' });
   expect(adminLogin({ password: 'x' }, 'sentinel')).toEqual({
     user: 'admin',

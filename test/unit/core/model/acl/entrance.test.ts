@@ -13,9 +13,13 @@ test.each<[string, readonly string[], ServerAuthRules]>([
   [
     'as installed',
     ['user default on nopass sanitize-payload ~* &* +@all'],
-    { unnamed: 'open', users: ['default'] },
+    { defaultUserAccess: 'open', users: ['default'] },
   ],
-  ['requirepass', [`user default on ${HASH} ~* &* +@all`], { unnamed: 'password', users: ['default'] }],
+  [
+    'requirepass',
+    [`user default on ${HASH} ~* &* +@all`],
+    { defaultUserAccess: 'password', users: ['default'] },
+  ],
   [
     'users: who is off, or has no password, cannot log in',
     [
@@ -25,17 +29,21 @@ test.each<[string, readonly string[], ServerAuthRules]>([
       'user empty on ~* -@all',
       'user guest on nopass -@all +ping',
     ],
-    { unnamed: 'closed', users: ['app', 'guest'] },
+    { defaultUserAccess: 'closed', users: ['app', 'guest'] },
   ],
-  ['a default user without a password', ['user default on ~* +@all'], { unnamed: 'closed', users: [] }],
+  [
+    'a default user without a password',
+    ['user default on ~* +@all'],
+    { defaultUserAccess: 'closed', users: [] },
+  ],
 ])('ACL LIST shows who can log in, with and without a user name: %s', (_, lines, access) => {
   expect(parseServerAuthRules(lines)).toEqual(access);
   expect(describeAuthRules(parseServerAuthRules(lines))).not.toContain('5e88489');
 });
 
-const open: ServerAuthRules = { unnamed: 'open', users: ['default'] };
-const guarded: ServerAuthRules = { unnamed: 'password', users: undefined };
-const byName: ServerAuthRules = { unnamed: 'closed', users: ['app'] };
+const open: ServerAuthRules = { defaultUserAccess: 'open', users: ['default'] };
+const guarded: ServerAuthRules = { defaultUserAccess: 'password', users: undefined };
+const byName: ServerAuthRules = { defaultUserAccess: 'closed', users: ['app'] };
 const [nobody, nameless, app, other] = [undefined, { user: undefined }, { user: 'app' }, { user: 'other' }];
 
 test.each<[ServerAuthRules, { user: string | undefined } | undefined, LoginProblem | undefined]>([

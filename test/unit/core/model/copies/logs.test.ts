@@ -47,7 +47,7 @@ test.each([
 
 test('a stream that a restarted master begins includes the one before', () => {
   const again = "M * Replication backlog created, my new replication IDs are 'y' and '0000'";
-  expect(read(...LEADS, ...exit('M'), ...start('M', AOF), again)?.links).toEqual([
+  expect(read(...LEADS, ...exit('M'), ...start('M', AOF), again)?.positionLinks).toEqual([
     { from: at('y', 0), to: endOfStream('x') },
   ]);
 });
@@ -99,8 +99,12 @@ test('a former master tells where its stream has ended, and what continues it', 
     'S * Connection with primary lost.',
     'S * Connecting to PRIMARY c:6379',
   );
-  expect(history).toMatchObject({ source: 'b:6379', endsAt: [endOfStream('y')], linkedUntil: second(7) });
-  expect(history?.links).toEqual([
+  expect(history).toMatchObject({
+    lastMasterAddress: 'b:6379',
+    endsAt: [endOfStream('y')],
+    lastMasterContactAt: second(7),
+  });
+  expect(history?.positionLinks).toEqual([
     { from: at('x', 50), to: endOfStream('x') },
     { from: at('y', 50), to: at('x', 50) },
   ]);
@@ -118,7 +122,7 @@ test('the snapshot names the stream of a synchronization over an RDB channel, un
   expect(parseDataHistory(logOf(...lines), at('x', 7))?.endsAt).toEqual([endOfStream('x')]);
   const promoted =
     'M * Setting secondary replication ID to x, valid up to offset: 21. New replication ID is y';
-  expect(parseDataHistory(logOf(...lines, promoted), at('y', 90))?.links).toEqual([
+  expect(parseDataHistory(logOf(...lines, promoted), at('y', 90))?.positionLinks).toEqual([
     { from: at('y', 20), to: at('x', 20) },
   ]);
 });
@@ -137,7 +141,7 @@ test.each([
       ...lines,
       `M * ${count} of 2 replicas are in sync when shutting down.`,
     );
-    expect(history?.syncedShutdown).toMatchObject({ stream: 'x', replicas });
+    expect(history?.syncedShutdown).toMatchObject({ replicationId: 'x', replicas });
   },
 );
 
@@ -149,8 +153,8 @@ test('a replica that is promoted after a failed synchronization does not continu
   const promoted =
     'M * Setting secondary replication ID to x, valid up to offset: 21. New replication ID is y';
   const failed = ['S * Full resync from master: z:0', 'S * MASTER <-> REPLICA sync: Flushing old data'];
-  expect(read(...COPIES, promoted)?.links).toContainEqual({ from: at('y', 20), to: at('x', 20) });
-  expect(read(...COPIES, ...failed, promoted)?.links).toEqual([]);
+  expect(read(...COPIES, promoted)?.positionLinks).toContainEqual({ from: at('y', 20), to: at('x', 20) });
+  expect(read(...COPIES, ...failed, promoted)?.positionLinks).toEqual([]);
 });
 
 test('the snapshot of an interrupted synchronization does not name the stream of the one before', () => {
@@ -164,5 +168,5 @@ test('the snapshot of an interrupted synchronization does not name the stream of
     'S * MASTER <-> REPLICA sync: Finished with success',
     'S * Trying a partial resynchronization (request x:51).',
   ];
-  expect(parseDataHistory(logOf(...sync, ...between, ...sync), at('y', 7))?.links).toEqual([]);
+  expect(parseDataHistory(logOf(...sync, ...between, ...sync), at('y', 7))?.positionLinks).toEqual([]);
 });

@@ -17,8 +17,16 @@ test.each([
     const master = dataCopyOfStoppedServer(
       { kind: 'whole', at: 2000, wasMaster: true, wasEmptied: false, areFilesReplaced },
       {
-        files: { kind: 'rdb', path: '', parts: [], content: 'unknown', changedAt: 1000, bytes: 1, position },
-        history: { ...EMPTY_DATA_HISTORY, reaches: [endOfStream('x')], endsAt: [endOfStream('x')] },
+        files: {
+          kind: 'rdb',
+          path: '',
+          aofParts: [],
+          content: 'unknown',
+          changedAt: 1000,
+          bytes: 1,
+          position,
+        },
+        loggedHistory: { ...EMPTY_DATA_HISTORY, reaches: [endOfStream('x')], endsAt: [endOfStream('x')] },
         stopRecord: undefined,
       },
     );

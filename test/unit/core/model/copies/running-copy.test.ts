@@ -20,7 +20,7 @@ test.each([
       repl_backlog_active: backlog,
       total_net_repl_input_bytes: received,
     });
-    expect(hasReachedPosition(copy, { replicationId: 'x', offset: 500 }, copy.links)).toBe(hasIt);
+    expect(hasReachedPosition(copy, { replicationId: 'x', offset: 500 }, copy.positionLinks)).toBe(hasIt);
   },
 );
 

@@ -32,7 +32,7 @@ const noted = (more: Partial<StopObservation> = {}, info: Record<string, string>
   ...{ node: 'n', container: 'c', startedAt: '' },
   ...buildStopRecord({
     info: new Map(Object.entries({ ...INFO, ...info })),
-    parts: file(200),
+    aofParts: file(200),
     isKilled: false,
     previousRecord: undefined,
     ...more,
@@ -52,7 +52,7 @@ test.each([
 );
 
 test.each([
-  ['has more than the server had reported', { parts: file(210) }, {}, [POSITION]],
+  ['has more than the server had reported', { aofParts: file(210) }, {}, [POSITION]],
   ['lacks what was in its buffer', { isKilled: true }, { aof_buffer_length: '30' }, []],
   ['is being rewritten', {}, { aof_rewrite_in_progress: '1' }, []],
 ])('the end of a file that %s is not noted', (_, more, info, reaches) => {
@@ -66,8 +66,8 @@ test('only a clean stop of a master ends its stream where its file ends', () => 
 
 test('a master that has only appended since its last stop still has what it had then', () => {
   const again = { master_replid: 'y', master_repl_offset: '0', aof_current_size: '350' };
-  expect(noted({ parts: file(250, 3), previousRecord: noted() }, again).reaches).toContainEqual(POSITION);
-  expect(noted({ parts: file(250, 3, 3), previousRecord: noted() }, again).reaches).not.toContainEqual(
+  expect(noted({ aofParts: file(250, 3), previousRecord: noted() }, again).reaches).toContainEqual(POSITION);
+  expect(noted({ aofParts: file(250, 3, 3), previousRecord: noted() }, again).reaches).not.toContainEqual(
     POSITION,
   );
 });
@@ -93,6 +93,6 @@ test.each([
 );
 
 test('what a file has gained since the last reply proves no further offset, as a script may have written only to the file', () => {
-  const note = noted({ isKilled: true, parts: file(221) }, { repl_backlog_active: '1' });
+  const note = noted({ isKilled: true, aofParts: file(221) }, { repl_backlog_active: '1' });
   expect(note).toMatchObject({ reaches: [POSITION], endsAt: [], killedAt: POSITION });
 });

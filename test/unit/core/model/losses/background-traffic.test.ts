@@ -9,7 +9,7 @@ const peers = [4, 5, 6].map((n) => ({ ip: `10.0.0.${n}`, port: 26379 }) as Senti
 const dataNodes = [observed(0, master()), observed(1, replica(0))];
 
 const sentinels = [2, 3, 4].map((n) =>
-  observed(n, sentinel({ otherSentinels: peers, configEpoch: 1 }), { intended: 'sentinel' }),
+  observed(n, sentinel({ otherSentinels: peers, configEpoch: 1 }), { intendedRole: 'sentinel' }),
 );
 
 const message = `10.0.0.4,26379,${'a'.repeat(40)},1,t,10.0.0.2,6379,0`;
@@ -22,8 +22,8 @@ const PING = '*1\r\n$4\r\nping\r\n'.length;
 const facts = (bytes: number, info = '', wasLinkAlive = true) => ({
   bytes,
   wasLinkAlive,
-  seconds: 11,
-  pingSeconds: 10,
+  durationSeconds: 11,
+  pingPeriodSeconds: 10,
   info: parseInfo(`uptime_in_seconds:100\n${info}`),
 });
 

@@ -5,16 +5,19 @@ import {
   parseReplicationLog,
   REPLICATION_LOG_LINE,
 } from '../../../../../src/core/model/losses/replication-log';
-import type { DataAnswer, NodeAnswer } from '../../../../../src/core/model/snapshot';
+import type { DataPollResult, PollResult } from '../../../../../src/core/model/snapshot';
 import type { TopologyShape } from '../../../../../src/core/model/spec';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const id = (letter: string): string => letter.repeat(40);
 
-const inStream = (answer: NodeAnswer, letter: string, former?: [string, number]): NodeAnswer => {
-  const { replication } = answer as DataAnswer;
-  const history = { replicationId: id(letter), former: former && { id: id(former[0]), until: former[1] } };
-  return { ...(answer as DataAnswer), replication: { ...replication, ...history } };
+const inStream = (answer: PollResult, letter: string, former?: [string, number]): PollResult => {
+  const { replication } = answer as DataPollResult;
+  const history = {
+    replicationId: id(letter),
+    formerHistory: former && { id: id(former[0]), endOffset: former[1] },
+  };
+  return { ...(answer as DataPollResult), replication: { ...replication, ...history } };
 };
 
 const promoted = (from: string, until: number, to: string): string[] => [
@@ -41,7 +44,7 @@ const otherId = (asked: string, own: string): string =>
   `Partial resynchronization not accepted: Replication ID mismatch (Replica asked for '${id(asked)}', my replication IDs are '${id(own)}' and '${id('0')}')`;
 
 function rangesOf(
-  nodes: [NodeAnswer, string[]][],
+  nodes: [PollResult, string[]][],
   shape: TopologyShape = 'sentinel',
   backups: Backup[] = [],
 ) {
@@ -61,7 +64,7 @@ function rangesOf(
     backups,
   );
   return ranges.map(
-    ({ node, heir, after, end, wasMaster }) =>
+    ({ node, successor: heir, afterOffset: after, end, wasDiscardedByMaster: wasMaster }) =>
       `${node} ${wasMaster ? 'discarded' : 'lost'} ${after}-${end.offset} to ${heir}`,
   );
 }
@@ -87,7 +90,7 @@ test('an old master that then refuses its own replica is not taken for the heir'
 });
 
 test('a replica that was ahead of the promoted one shows what a crash has lost', () => {
-  const others: [NodeAnswer, string[]][] = [
+  const others: [PollResult, string[]][] = [
     [inStream(master(), 'b', ['a', 101]), [...promoted('a', 101, 'b'), tooFar(401, 101)]],
     [inStream(replica(1), 'b'), resynced('a', 401)],
   ];
@@ -141,7 +144,7 @@ test('a cluster master that hands its slots to a node that was once its replica 
 test('without logs, a backup tells where a master stood, once that is a replica', () => {
   const ownWrites = { end: { replicationId: id('a'), offset: 500 }, after: [] };
   const backup = { topology: { id: 't' }, shards: [{ node: 'n0' }], ownWrites } as unknown as Backup;
-  const beside = (answer: NodeAnswer) =>
+  const beside = (answer: PollResult) =>
     rangesOf(
       [
         [answer, []],

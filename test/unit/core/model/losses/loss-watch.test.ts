@@ -78,7 +78,10 @@ class Server {
     );
     const replication = parseReplicationFacts(info);
     if (!replication) throw new Error('no role');
-    const server = { ...parseServerFacts(info), writes: parseWriteCounters(info, this.keys, this.commands) };
+    const server = {
+      ...parseServerFacts(info),
+      writeCounters: parseWriteCounters(info, this.keys, this.commands),
+    };
     return observed(this.number, {
       kind: 'data',
       at: Date.now(),
@@ -110,7 +113,7 @@ function write(seconds: number, perSecond: number, ...servers: Server[]): void {
 }
 
 const told = (): string[] => losses.map((loss) => render(lossToActivityEntry(loss, 'sentinel').what));
-const soleWrites = () => store.get('t')?.nodes[0]?.soleWrites;
+const soleWrites = () => store.get('t')?.nodes[0]?.unreplicatedWrites;
 const begin = (effects: OperationEffects) => store.runningOperations.begin('t', text('Working'), effects);
 
 function splitBrain(seconds = 10): void {
@@ -210,7 +213,7 @@ describe('a master that goes on beside its heir', () => {
     write(2, 0, old);
     expect(soleWrites()).toEqual({ least: 0 });
     const end = { replicationId: old.id, offset: old.offset };
-    store.setBacklogWriteCount('t', { after: heir.offset, end, count: 300 });
+    store.setBacklogWriteCount('t', { afterOffset: heir.offset, end, count: 300 });
     write(1, 20, old);
     expect(soleWrites()).toEqual({ least: 320, most: 320 });
   });

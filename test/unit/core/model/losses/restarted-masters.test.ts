@@ -5,7 +5,7 @@ import { master, observed, replica, topology } from '../../../../fixtures/offlin
 
 const demoted = {
   ...topology('sentinel', [observed(0, master()), observed(1, replica(0))]),
-  unhealed: { since: 1000, masters: [{ id: 't/n1', stream: 'at the cut' }] },
+  unhealedPartition: { since: 1000, replaceableMasters: [{ id: 't/n1', replicationId: 'at the cut' }] },
 };
 
 const RESYNC: FailedResync = {
@@ -17,7 +17,7 @@ const RESYNC: FailedResync = {
 function lossesWith(change: Partial<FailedResync>, explained: string[] = []) {
   const log = {
     promotions: [],
-    refusals: [],
+    psyncRefusals: [],
     replicaLostTimes: [],
     syncTimes: [],
     beginsAt: 0,

@@ -52,12 +52,12 @@ test('a replaced master that starts as a master and is demoted later is found', 
   expect(find(promotion(10, FIRST), RETURN)).toEqual([
     {
       node: 't/n1',
-      heir: 't/n0',
-      stream: RESTARTED,
-      inherited: { replicationId: FIRST, offset: 500 },
+      successor: 't/n0',
+      interimReplicationId: RESTARTED,
+      positionKeptBySuccessor: { replicationId: FIRST, offset: 500 },
       startedAt: 20,
       demotedAt: 30,
-      hasSameCopy: true,
+      hasSameDataSinceDemotion: true,
     },
   ]);
   expect(find(promotion(25, FIRST), RETURN)).toHaveLength(1);
@@ -65,7 +65,7 @@ test('a replaced master that starts as a master and is demoted later is found', 
 
 test('its statistics count for nothing once it has copied a master again', () => {
   expect(find(promotion(10, FIRST), [...RETURN, ...copy(40, PROMOTED)])).toMatchObject([
-    { hasSameCopy: false },
+    { hasSameDataSinceDemotion: false },
   ]);
 });
 
@@ -106,7 +106,9 @@ describe('a promoted node that restarts, and is replaced by a node that', () => 
     lossesToUnrelatedMasters(topology('sentinel', nodes), logsOf(heirLog(parent), ownLog), [], [], Number);
 
   test('followed the old master may have lost its writes from before and after the restart', () => {
-    expect(find(heirLog(FIRST), ownLog)).toMatchObject([{ node: 't/n1', heir: 't/n0', stream: RESTARTED }]);
+    expect(find(heirLog(FIRST), ownLog)).toMatchObject([
+      { node: 't/n1', successor: 't/n0', interimReplicationId: RESTARTED },
+    ]);
     expect(earlierLosses(FIRST)).toMatchObject([{ node: 't/n1', heir: 't/n0', stream: OWN }]);
   });
 
@@ -117,7 +119,7 @@ describe('a promoted node that restarts, and is replaced by a node that', () => 
 
 test('a replica that has copied the empty returned master has lost only what the heir lacks', () => {
   const loss = { kind: 'restartedEmpty', node: 't/n1', stream: FIRST, at: 22, isEverywhere: false } as const;
-  const rollback = { loss, replica: 't/n2', linkedAt: 1, hadLoadedKeys: false, bytes: undefined };
+  const rollback = { loss, replica: 't/n2', lastSyncedAt: 1, hadLoadedKeys: false, lostBytes: undefined };
   const isUndone = (offset: number) =>
     find(promotion(10, FIRST), RETURN).some((one) =>
       isRollbackUndoneBySuccessor(one, { ...rollback, offset }),

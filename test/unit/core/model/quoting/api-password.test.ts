@@ -3,7 +3,7 @@ import { apiCalls } from '../../../../../src/api/api-calls';
 import { text } from '../../../../../src/core/model/text';
 import type { CommandContext } from '../../../../../src/ui/core/command-context';
 
-const app = { sessions: { main: {} }, forEngineHosting: () => ({}) } as unknown as CommandContext;
+const app = { engineSessions: { main: {} }, contextForEngineOf: () => ({}) } as unknown as CommandContext;
 
 test('another extension cannot choose a password that servers could not store', async () => {
   const wish = { shape: 'sentinel', name: 'orders', image: 'redis:8' } as const;

@@ -11,7 +11,7 @@ const SHAPES = ['replication', 'sentinel', 'cluster'] as const;
 /** A way into a topology in which whatever has a name has this one. */
 function info(shape: ConnectionInfo['shape'], name: string): ConnectionInfo {
   const at = { host: name, port: 6379 };
-  const map = [{ inside: at, outside: at }];
+  const map = [{ announced: at, reachable: at }];
   return {
     ...{
       shape,
@@ -23,13 +23,13 @@ function info(shape: ConnectionInfo['shape'], name: string): ConnectionInfo {
       lacksAclSupport: false,
       sentinelNatMap: map,
     },
-    ...{ user: name, readOnly: false, password: true, tls: true, onlyOn: undefined },
+    ...{ user: name, isUserReadOnly: false, requiresPassword: true, tls: true, onlyOnMachine: undefined },
   };
 }
 
 const codeOf = (language: string) =>
-  CONNECTION_CODE_GENERATORS.filter((client) => client.language === language).map(
-    ({ name, code }) => [name, code] as const,
+  CONNECTION_CODE_GENERATORS.filter((client) => client.languageId === language).map(
+    ({ name, generateCode: code }) => [name, code] as const,
   );
 
 const DOUBLE = /"(?:[^"\\\n\r\u0085\u2028\u2029]|\\.)*"/g;

@@ -25,11 +25,18 @@ function blueprint(name: string) {
   const nodes = [
     observed(0, master(), { container }),
     observed(1, replica(0), { container: { ...container, name: `${name}2` } }),
-    observed(2, sentinel({ masterName: name }), { intended: 'sentinel', container: { name: `${name}3` } }),
+    observed(2, sentinel({ masterName: name }), {
+      intendedRole: 'sentinel',
+      container: { name: `${name}3` },
+    }),
   ];
   const spec = { ...defaultSpec('sentinel', 't', 'redis:8'), extraConfig: [EXTRA] };
   const snapshot = { ...topology('sentinel', nodes), name, spec };
-  return buildExportBlueprint(snapshot, { server, password: true, entryPoint: ['sh', '-c', name] });
+  return buildExportBlueprint(snapshot, {
+    serverVersion: server,
+    requiresPassword: true,
+    entryPoint: ['sh', '-c', name],
+  });
 }
 
 let folder: string;
@@ -105,7 +112,10 @@ test.each(HOSTILE)('exported Compose and configuration files keep the name %j un
 
 test('a container name that looks like a number stays a string in the YAML', () => {
   const nodes = [observed(0, master(), { container: { name: '0x10' } })];
-  const made = buildExportBlueprint(topology('replication', nodes), { server, password: false });
+  const made = buildExportBlueprint(topology('replication', nodes), {
+    serverVersion: server,
+    requiresPassword: false,
+  });
   const [compose] = composeExportFiles(made, undefined, () => '', undefined);
   expect(parseYaml(compose?.content ?? '')).toMatchObject({
     services: { '0x10': {} },

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { NodeAnswer } from '../../../../../src/core/model/snapshot';
+import type { PollResult } from '../../../../../src/core/model/snapshot';
 import { ReplicationHistory } from '../../../../../src/core/monitor/history/history-recorder';
 import { TopologyStore } from '../../../../../src/core/monitor/store';
 import { ReplicationHistoryFeed } from '../../../../../src/ui/dashboard/page-feed';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
-const at = (answer: NodeAnswer, ms: number): NodeAnswer => ({ ...answer, at: ms }) as NodeAnswer;
-const withId = (answer: NodeAnswer, replicationId: string): NodeAnswer =>
+const at = (answer: PollResult, ms: number): PollResult => ({ ...answer, at: ms }) as PollResult;
+const withId = (answer: PollResult, replicationId: string): PollResult =>
   answer.kind === 'data'
-    ? ({ ...answer, replication: { ...answer.replication, replicationId } } as NodeAnswer)
+    ? ({ ...answer, replication: { ...answer.replication, replicationId } } as PollResult)
     : answer;
 
 function setUp() {
@@ -21,7 +21,7 @@ function setUp() {
   return {
     store,
     history,
-    say(number: number, answer: NodeAnswer, ms: number) {
+    say(number: number, answer: PollResult, ms: number) {
       now = ms;
       store.updateNodes('t', [observed(number, answer.kind === 'data' ? at(answer, ms) : answer)]);
     },

@@ -29,7 +29,7 @@ test('a stopped master is recorded, but not one that was asked just after it had
   expect(findConfirmedOutage(down)?.lostMaster?.name).toBe('cache-6379');
   const demoted = withNode(replication(), 'cache-6379', (n) => ({
     ...n,
-    answer: down.nodes[1]?.answer ?? n.answer,
+    pollResult: down.nodes[1]?.pollResult ?? n.pollResult,
   }));
   expect(outageOf({ ...demoted, spec: undefined })).toBeDefined();
   expect(findConfirmedOutage({ ...demoted, spec: undefined })).toBeUndefined();

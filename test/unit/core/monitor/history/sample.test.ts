@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MasterFacts, NodeAnswer, ReplicaFacts } from '../../../../../src/core/model/snapshot';
+import type { MasterFacts, PollResult, ReplicaFacts } from '../../../../../src/core/model/snapshot';
 import {
   backlogCoverageSeconds,
   bytesBehindMaster,
@@ -10,11 +10,11 @@ import {
 } from '../../../../../src/core/monitor/history/replication-history';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
-type Data = Extract<NodeAnswer, { kind: 'data' }>;
-const facts = <T>(answer: NodeAnswer, change: Partial<T> = {}): T =>
+type Data = Extract<PollResult, { kind: 'data' }>;
+const facts = <T>(answer: PollResult, change: Partial<T> = {}): T =>
   ({ ...(answer as Data).replication, ...change }) as T;
-const withFacts = (answer: NodeAnswer, change: Partial<ReplicaFacts>): NodeAnswer =>
-  ({ ...answer, replication: { ...(answer as Data).replication, ...change } }) as NodeAnswer;
+const withFacts = (answer: PollResult, change: Partial<ReplicaFacts>): PollResult =>
+  ({ ...answer, replication: { ...(answer as Data).replication, ...change } }) as PollResult;
 
 describe('the rate of a master', () => {
   const mark = (replicationId: string, offset: number, at: number) => ({ replicationId, offset, at });
@@ -62,7 +62,7 @@ describe('how far a replica is behind', () => {
 });
 
 describe('the backlog', () => {
-  const m = facts<MasterFacts>(master(10_000), { backlogSize: 1000, backlogHeld: 800 });
+  const m = facts<MasterFacts>(master(10_000), { backlogSize: 1000, backlogUsedBytes: 800 });
   test('covers as many seconds as the current rate needs to fill it', () => {
     expect(backlogCoverageSeconds(m, 100)).toBe(10);
     expect(backlogCoverageSeconds(m, 100, 400)).toBe(6);
@@ -79,7 +79,7 @@ describe('the backlog', () => {
     expect(predictResync(r(9199), m)).toBe('full');
     expect(predictResync(r(10_001), m)).toBe('full');
     expect(predictResync(r(9500, 'old'), m)).toBe('full');
-    const after = { ...m, former: { id: 'old', until: 9600 } };
+    const after = { ...m, formerHistory: { id: 'old', endOffset: 9600 } };
     expect(predictResync(r(9599, 'old'), after)).toBe('partial');
     expect(predictResync(r(9600, 'old'), after)).toBe('full');
     expect(predictResync(r(9500, 'older'), after)).toBe('full');

@@ -6,10 +6,10 @@ import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render } from '../../../../../src/core/model/text';
 import { toDiscoveredTopology } from '../../../../../src/diagnosis/discovery/grouping/discovered-topology';
 import { groupServers } from '../../../../../src/diagnosis/discovery/grouping/group-servers';
-import { findGroupingDoubt } from '../../../../../src/diagnosis/discovery/grouping/grouping-doubts';
+import { findGroupingUncertainty } from '../../../../../src/diagnosis/discovery/grouping/grouping-doubts';
 import type {
   ContainerObservation,
-  LiveAnswer,
+  NodeReply,
 } from '../../../../../src/diagnosis/discovery/grouping/server-observation';
 import { planRepair } from '../../../../../src/diagnosis/repair-plans/plan-repair';
 import { clusterNode, master, replica, row, sentinel, server } from '../servers';
@@ -17,7 +17,7 @@ import { clusterNode, master, replica, row, sentinel, server } from '../servers'
 /** The topologies of these servers, by the names of their nodes. */
 function topologiesOf(servers: readonly ContainerObservation[]): Record<string, TopologySnapshot> {
   const groups = groupServers(servers);
-  const context = { engine: '', previousSnapshot: undefined, answerOf: () => undefined, now: 0 };
+  const context = { engineId: '', previousSnapshot: undefined, pollResultOf: () => undefined, now: 0 };
   return Object.fromEntries(
     groups.map((group) => {
       const name = group.members
@@ -26,7 +26,11 @@ function topologiesOf(servers: readonly ContainerObservation[]): Record<string, 
         .join();
       return [
         name,
-        toDiscoveredTopology(group, { id: name, name, doubt: findGroupingDoubt(group, groups) }, context),
+        toDiscoveredTopology(
+          group,
+          { id: name, name, groupingUncertainty: findGroupingUncertainty(group, groups) },
+          context,
+        ),
       ];
     }),
   );
@@ -59,7 +63,10 @@ test('the nodes of an interrupted creation are one topology on the default bridg
   ];
   const topologies = topologiesOf(nodes);
   expect(Object.keys(topologies)).toEqual(['n1,n2,n3', 'n4']);
-  expect(topologies.n4?.doubt).toEqual({ about: 'cluster', containers: ['n1', 'n2', 'n3'] });
+  expect(topologies.n4?.groupingUncertainty).toEqual({
+    kind: 'cluster',
+    candidateContainerNames: ['n1', 'n2', 'n3'],
+  });
 });
 
 test('a lone cluster node with some slots gets no others until the user says that it is complete', () => {
@@ -70,7 +77,7 @@ test('a lone cluster node with some slots gets no others until the user says tha
 
 test('a lone cluster node with all slots, or with none and no neighbor, raises no doubt about its grouping', () => {
   for (const slots of [[], [[0, 16_383]]] satisfies SlotRange[][])
-    expect(topologiesOf([loneNode(1, slots)]).n1).not.toHaveProperty('doubt');
+    expect(topologiesOf([loneNode(1, slots)]).n1).not.toHaveProperty('groupingUncertainty');
 });
 
 test('what the user put together is one topology without a question, even if a container is stopped', () => {
@@ -82,11 +89,11 @@ test('what the user put together is one topology without a question, even if a c
     explicitGroupKey: 'x',
   }));
   expect(topologiesOf(servers)).toEqual({
-    'n1,n2,n3': expect.not.objectContaining({ doubt: expect.anything() }),
+    'n1,n2,n3': expect.not.objectContaining({ groupingUncertainty: expect.anything() }),
   });
 });
 
-const inProject = (name: string, ip: string, told: LiveAnswer): ContainerObservation =>
+const inProject = (name: string, ip: string, told: NodeReply): ContainerObservation =>
   server(row(name, ip, { rawLabels: { 'com.docker.compose.project': 'shop' } }), told);
 
 test.each([
@@ -100,7 +107,11 @@ test.each([
       inProject(one, '10.0.0.1', master('x')),
       inProject(other, '10.0.0.2', master('y')),
     ]);
-    expect(topologies[one]?.doubt).toEqual({ about: 'replica', containers: [other], isUnlikely });
+    expect(topologies[one]?.groupingUncertainty).toEqual({
+      kind: 'replica',
+      candidateContainerNames: [other],
+      isUnlikely,
+    });
   },
 );
 
@@ -113,9 +124,12 @@ test.each([
     inProject('redis-replica-1', '10.0.0.2', replica('10.0.0.1', 6379, { replicationId: 'x' })),
     inProject(empty, '10.0.0.3', master('y')),
   ]);
-  expect([topologies['redis-primary,redis-replica-1']?.doubt, topologies[empty]?.doubt]).toEqual([
-    { about: 'replica', containers: [empty], isUnlikely },
-    { about: 'replica', containers: ['redis-primary'] },
+  expect([
+    topologies['redis-primary,redis-replica-1']?.groupingUncertainty,
+    topologies[empty]?.groupingUncertainty,
+  ]).toEqual([
+    { kind: 'replica', candidateContainerNames: [empty], isUnlikely },
+    { kind: 'replica', candidateContainerNames: ['redis-primary'] },
   ]);
 });
 

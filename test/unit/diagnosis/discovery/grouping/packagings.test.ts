@@ -5,14 +5,14 @@ import {
   groupServers,
   type ServerGroup,
 } from '../../../../../src/diagnosis/discovery/grouping/group-servers';
-import { findGroupingDoubt } from '../../../../../src/diagnosis/discovery/grouping/grouping-doubts';
+import { findGroupingUncertainty } from '../../../../../src/diagnosis/discovery/grouping/grouping-doubts';
 import {
   type AddressObservation,
   type ContainerObservation,
-  kindOfAnswer,
-  type LiveAnswer,
+  type NodeReply,
   type ServerObservation,
   serverIdsIn,
+  serverKindOfReply,
 } from '../../../../../src/diagnosis/discovery/grouping/server-observation';
 import {
   CONTAINER_PACKAGINGS,
@@ -38,14 +38,14 @@ const shuffled = <T>(items: readonly T[], keys: readonly number[]): T[] =>
 const runIdOf = ({ name }: Service): string => `run-${name}`;
 
 /** What a server of a working setup answers while `head` is master. */
-function answerOf(service: Service, setup: Setup, head: Service): LiveAnswer {
+function answerOf(service: Service, setup: Setup, head: Service): NodeReply {
   const replicas = serversOf(setup).filter((one) => one !== head);
   const entry = (one: Service) => ({ ip: one.ip, port: one.port, runId: runIdOf(one), flags: [] });
   const view = {
     ...{ masterName: 'main', masterIp: head.ip, masterPort: head.port, masterRunId: runIdOf(head) },
-    replicas: replicas.map((one) => ({ ...entry(one), linkOk: true, offset: 0 })),
+    replicas: replicas.map((one) => ({ ...entry(one), isMasterLinkUp: true, offset: 0 })),
     otherSentinels: sentinelsOf(setup).flatMap((one) =>
-      one === service ? [] : { ...entry(one), runId: one.name, lastHelloMs: 0 },
+      one === service ? [] : { ...entry(one), runId: one.name, msSinceLastHello: 0 },
     ),
   };
   const answer =
@@ -74,9 +74,11 @@ const rowOf = ({ name, network, project, services }: Container) =>
 
 function expectEachServerOnce(groups: readonly ServerGroup<ServerObservation>[], { services }: Setup): void {
   expect(
-    groups.map(({ members }) => members.map(({ liveAnswer }) => liveAnswer?.server.runId).sort()),
+    groups.map(({ members }) =>
+      members.map(({ currentReply: liveAnswer }) => liveAnswer?.server.runId).sort(),
+    ),
   ).toEqual([services.map(runIdOf).sort()]);
-  expect(groups[0]?.missing).toEqual([]);
+  expect(groups[0]?.missingPeers).toEqual([]);
 }
 
 test('however containers package a working setup, it is one topology with each server in its own container', async () => {
@@ -88,7 +90,7 @@ test('however containers package a working setup, it is one topology with each s
       const { setup, containers } = inContainers(shape, packaging, 'redis', SITE);
       const answer = (service: Service) => answerOf(service, setup, pick(serversOf(setup), keys[0]));
       const sighting = (
-        where: ContainerObservation['row'],
+        where: ContainerObservation['container'],
         service: Service,
         startsServer: boolean,
       ): ContainerObservation => ({
@@ -104,7 +106,7 @@ test('however containers package a working setup, it is one topology with each s
       const groups = groupServers(shuffled([...own, proxy, ...holder], keys));
       expectEachServerOnce(groups, setup);
       expect(new Set(groups[0]?.members)).toEqual(new Set(own));
-      expect(groups.map((group) => findGroupingDoubt(group, groups))).toEqual([undefined]);
+      expect(groups.map((group) => findGroupingUncertainty(group, groups))).toEqual([undefined]);
     },
   );
   await fc.assert(property, { numRuns: 150 });
@@ -113,7 +115,7 @@ test('however containers package a working setup, it is one topology with each s
 function dialed(
   host: string,
   port: number,
-  told: LiveAnswer | undefined,
+  told: NodeReply | undefined,
   change: Partial<AddressObservation> = {},
 ): AddressObservation {
   const name = `${host}:${port}`;
@@ -125,11 +127,11 @@ function dialed(
       address: { host, port },
       addresses: [name],
       isSeed: false,
-      liveAnswer: told,
-      lastAnswer: told,
+      currentReply: told,
+      lastReply: told,
     },
-    answer: told ?? { kind: 'unreachable', since: 0, reason: 'route', cause: 'no route' },
-    kind: told ? kindOfAnswer(told) : 'data',
+    pollResult: told ?? { kind: 'unreachable', since: 0, reason: 'route', cause: 'no route' },
+    kind: told ? serverKindOfReply(told) : 'data',
     ids: told ? serverIdsIn(told) : [],
     lastTopologyId: undefined,
     explicitGroupKey: 'named',
@@ -141,7 +143,10 @@ test('whichever server a named address leads to, each server is there once, and 
   const property = fc.property(shapes, fc.boolean(), chance, (shape, isShared, keys) => {
     const setup = onLoopbackAliases(shape, SITE);
     const answer = (service: Service) => answerOf(service, setup, pick(serversOf(setup), keys[0]));
-    const seed = dialed('localhost', 1, answer(pick(setup.services, keys[1])), { isSeed: true, isShared });
+    const seed = dialed('localhost', 1, answer(pick(setup.services, keys[1])), {
+      isSeed: true,
+      isLoadBalanced: isShared,
+    });
     const announced = setup.services.map((one) =>
       dialed(one.ip, one.port, answer(one), { lastTopologyId: 'named' }),
     );
@@ -156,7 +161,7 @@ test('a peer is never taken for a server with another id that answers at its add
   const setup = onLoopbackAliases('cluster', SITE);
   const [first, second] = [pick(setup.services, 0), pick(setup.services, 1)];
   const seed = dialed(second.ip, second.port, answerOf(first, setup, first), { isSeed: true });
-  expect(groupServers([seed])[0]?.missing.map(({ id }) => id)).toEqual(
+  expect(groupServers([seed])[0]?.missingPeers.map(({ id }) => id)).toEqual(
     setup.services.slice(1).map(({ name }) => name),
   );
 });

@@ -10,7 +10,9 @@ const two = changed(replication(), { n2: answering(master()) });
 
 test('a page is sent findings only when they change, after a reload, and when they are gone', () => {
   let now: readonly Finding[] = [];
-  const { feed, news } = feedOf('findings', { findings: { ...NO_RECORDS.findings, findingsOf: () => now } });
+  const { feed, news } = feedOf('findings', {
+    diagnoser: { ...NO_RECORDS.diagnoser, findingsOf: () => now },
+  });
   expect(news()?.findings).toBeUndefined();
   now = evaluateRulesWithoutDelay(two, 1);
   expect(news()?.findings).toBe(now);

@@ -8,16 +8,19 @@ test('a node’s view of the cluster is sent only when it changed', () => {
   const after = {
     ...before,
     nodes: before.nodes.map((n, i) =>
-      n.answer.kind !== 'data'
+      n.pollResult.kind !== 'data'
         ? n
         : {
             ...n,
-            answer: { ...n.answer, cluster: i === 0 ? structuredClone(n.answer.cluster) : n.answer.cluster },
+            pollResult: {
+              ...n.pollResult,
+              cluster: i === 0 ? structuredClone(n.pollResult.cluster) : n.pollResult.cluster,
+            },
           },
     ),
   };
-  const sent = diffPageSnapshots(before, after)?.nodes.map((n) =>
-    n.answer.kind === 'data' ? n.answer.cluster : undefined,
+  const sent = diffPageSnapshots(before, after)?.changedNodes.map((n) =>
+    n.pollResult.kind === 'data' ? n.pollResult.cluster : undefined,
   );
   expect(sent?.[0]).toMatchObject({ state: 'ok' });
   expect(sent?.slice(1)).toEqual(['same', 'same', 'same', 'same', 'same']);
@@ -27,7 +30,9 @@ test('the update of a hundred nodes after one second is smaller than 120 KB', ()
   const before = hundredNodes();
   const after = {
     ...before,
-    nodes: before.nodes.map((n) => (n.answer.kind === 'data' ? { ...n, answer: { ...n.answer, at: 1 } } : n)),
+    nodes: before.nodes.map((n) =>
+      n.pollResult.kind === 'data' ? { ...n, pollResult: { ...n.pollResult, at: 1 } } : n,
+    ),
   };
   const size = JSON.stringify(diffPageSnapshots(before, after)).length;
   process.stdout.write(`update of 100 nodes: ${size} bytes\n`);
@@ -41,8 +46,8 @@ test('an update whose cluster field is neither a view nor “same” is refused'
       revision: 1,
       name: 'o',
       state: 'complete',
-      order: ['a'],
-      nodes: [{ id: 'a', answer: { kind: 'data', cluster } }],
+      allNodeIds: ['a'],
+      changedNodes: [{ id: 'a', pollResult: { kind: 'data', cluster } }],
     },
     now: 1,
   });

@@ -11,11 +11,11 @@ test.each([
 ])('in %s, the master’s row is labeled %s, and has the whole name elsewhere', (name, label) => {
   const plain = replication();
   const nodes = plain.nodes.map((node, i) => ({ ...node, name: `${name}-${6379 + i}` }));
-  const { view, children } = topologyRow({ ...plain, name, nodes });
+  const { appearance: view, children } = topologyRow({ ...plain, name, nodes });
   expect(view.label).toBe(name);
-  expect(children[0]?.view.label).toBe(label);
-  expect(children[0]?.view.spoken).toContain(`${name}-6379, `);
-  expect(children[0]?.view.tooltip?.().replaceAll('\\', '')).toContain(`${name}-6379`);
+  expect(children[0]?.appearance.label).toBe(label);
+  expect(children[0]?.appearance.spoken).toContain(`${name}-6379, `);
+  expect(children[0]?.appearance.tooltip?.().replaceAll('\\', '')).toContain(`${name}-6379`);
 });
 
 test.each([

@@ -75,7 +75,7 @@ test('a status that is too long is shortened to “needs attention”, and the t
 test('it names the operation that this window is running, until it ends or something is wrong', async () => {
   const shop = named('shop', ...healthy);
   put(sessions.main, shop);
-  const operation = { signal: new AbortController().signal, step: () => {} };
+  const operation = { signal: new AbortController().signal, reportStep: () => {} };
   const held = locks.whileLocked(
     sessions.main.monitor,
     shop,

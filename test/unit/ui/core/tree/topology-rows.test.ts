@@ -24,20 +24,20 @@ function failingOver(): TopologySnapshot {
     ip: '10.0.0.3',
     port: 6380,
     runId: 'r',
-    linkOk: true,
+    isMasterLinkUp: true,
     offset: 1,
     flags: ['slave', 'promoted'],
   };
   const views = [{ flags, failoverState: 'wait_promotion', replicas: [heir] }, { flags }, { flags }];
   const sentinels = views.map((view, i) =>
-    observed(3 + i, sentinel(view), { intended: 'sentinel', shard: undefined }),
+    observed(3 + i, sentinel(view), { intendedRole: 'sentinel', shard: undefined }),
   );
   const data: NodeSnapshot[] = [observed(0, silent, away), observed(1, replica(0)), observed(2, replica(0))];
   return topology('sentinel', [...data, ...sentinels]);
 }
 
 test('a topology that is left for reuse says so first, and what happens to its data', () => {
-  const { view } = topologyRow({ ...replication(), temporary: 'reusable' });
+  const { appearance: view } = topologyRow({ ...replication(), temporaryState: 'reusable' });
   expect(view.description).toBe('left for reuse · Replication · 3 nodes');
   expect(view.spoken).toContain('left for reuse');
   expect(view.tooltip?.()).toContain('The next run may delete this topology’s data');
@@ -45,8 +45,8 @@ test('a topology that is left for reuse says so first, and what happens to its d
 
 test('a master’s row counts its slots, and its tooltip has their ranges', () => {
   const [first] = topologyRow(cluster()).children;
-  expect(first?.view.description).toBe('master · 5,461 slots');
-  expect(first?.view.tooltip?.()).toContain('| Slots | 0–5460 |');
+  expect(first?.appearance.description).toBe('master · 5,461 slots');
+  expect(first?.appearance.tooltip?.()).toContain('| Slots | 0–5460 |');
 });
 
 const writable = answering(replicaWith(0, { readOnly: false }));
@@ -65,18 +65,22 @@ test.each<[string, TopologySnapshot]>([
   ['2 findings', changed(replication(), { n1: writable, n2: answering(master()) })],
   ['needs attention', changed(replication(), { n1: stopped })],
 ])('a topology’s row has room for a few words: %s', (words, snapshot) => {
-  const { view } = topologyRow(snapshot, evaluateRulesWithoutDelay(snapshot, 1));
+  const { appearance: view } = topologyRow(snapshot, evaluateRulesWithoutDelay(snapshot, 1));
   expect(view.description).toBe(words);
 });
 
 test('the replica that takes over says so', () => {
   const [shard] = topologyRow(failingOver()).children;
-  expect(shard?.children.map(({ view }) => view.description)).toEqual(['stopped', 'taking over', 'replica']);
-  expect(shard?.children[1]?.view.spoken).toContain('taking over');
+  expect(shard?.children.map(({ appearance: view }) => view.description)).toEqual([
+    'stopped',
+    'taking over',
+    'replica',
+  ]);
+  expect(shard?.children[1]?.appearance.spoken).toContain('taking over');
 });
 
 const outline = ({ children }: TreeRow): string[] =>
-  children.flatMap((row) => [row.view.label, ...outline(row).map((line) => `-${line}`)]);
+  children.flatMap((row) => [row.appearance.label, ...outline(row).map((line) => `-${line}`)]);
 
 test.each<[string, NodeSnapshot[], string[]]>([
   [
@@ -108,19 +112,21 @@ test('in an exercise, replicas of each other do not look like healthy replicas o
     }),
   ).children;
   expect(head?.children).toEqual([]);
-  expect(apart.map(({ view }) => view.level)).toEqual(['warning', 'warning']);
+  expect(apart.map(({ appearance: view }) => view.level)).toEqual(['warning', 'warning']);
 });
 
 test('the nodes of a topology are counted in words', () => {
-  expect(topologyRow(watched()).view.spoken).toContain('Sentinel: 1 master, 2 replicas, 3 sentinels');
+  expect(topologyRow(watched()).appearance.spoken).toContain('Sentinel: 1 master, 2 replicas, 3 sentinels');
 });
 
 test('while the master is down, the row of the sentinels says what they report, as the dashboard does', () => {
-  const row = topologyRow(failingOver()).children.find(({ view }) => view.context === 'sentinels');
-  expect(row?.view.description).toMatch(/^(\d) of \1 report that n0 is down$/);
+  const row = topologyRow(failingOver()).children.find(
+    ({ appearance: view }) => view.context === 'sentinels',
+  );
+  expect(row?.appearance.description).toMatch(/^(\d) of \1 report that n0 is down$/);
 });
 
 test('the tooltip of a stopped node does not name the role that it was created with', () => {
   const [row] = topologyRow(topology('replication', [observed(0, silent, away)])).children;
-  expect(row?.view.tooltip?.()).toContain('| Role | no role while stopped |');
+  expect(row?.appearance.tooltip?.()).toContain('| Role | no role while stopped |');
 });

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { NodeAnswer, NodeSnapshot } from '../../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult } from '../../../../../src/core/model/snapshot';
 import { TopologyTreeProvider } from '../../../../../src/ui/core/tree/topology-tree';
 import { executed, registered } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
@@ -79,7 +79,7 @@ test('a growing replication offset refreshes no row', async () => {
 });
 
 test('the seconds that replicas have been without their master send no row', async () => {
-  const downFor = (linkDownSeconds: number): NodeAnswer => {
+  const downFor = (linkDownSeconds: number): PollResult => {
     const answer = replica(0, 'down');
     if (answer.kind !== 'data' || answer.replication.role !== 'replica') throw new Error('no replica');
     return { ...answer, replication: { ...answer.replication, linkDownSeconds } };
@@ -97,7 +97,7 @@ test('a growing lag sends no row that has rows below it', async () => {
     if (answer.kind !== 'data' || answer.replication.role !== 'master') throw new Error('no master');
     const replicas = answer.replication.replicas.map((one) => ({
       ...one,
-      delay: { ms: 9000, offset: 2, since: 1 },
+      ackDelay: { ms: 9000, offset: 2, since: 1 },
     }));
     return [
       observed(0, { ...answer, replication: { ...answer.replication, replicas } }),

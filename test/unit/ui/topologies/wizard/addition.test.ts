@@ -3,7 +3,7 @@ import { Cancelled, Failure } from '../../../../../src/core/model/failure';
 import { defaultSpec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
 import { planAddition } from '../../../../../src/topologies/scaling/plan-addition';
-import type { AdditionInput } from '../../../../../src/topologies/scaling/scaling';
+import type { NodeAdditionInput } from '../../../../../src/topologies/scaling/scaling';
 import { askForReplicaAddition, askForShardAddition } from '../../../../../src/ui/topologies/wizard/addition';
 import { beginShowing, input, inputsShown } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology, view } from '../../../../fixtures/offline/observed';
@@ -18,11 +18,15 @@ const cluster = {
   spec: defaultSpec('cluster', 't', 'redis:8'),
 };
 
-async function propose({ of, replicas = 0 }: AdditionInput) {
+async function propose({ of, replicas = 0 }: NodeAdditionInput) {
   const free = { addresses: ['10.0.0.8', '10.0.0.9'], ports: [7006, 7007], machines: [] };
-  const plan = planAddition(cluster, of ? { kind: 'replica', of } : { kind: 'shard', replicas }, free);
+  const plan = planAddition(
+    cluster,
+    of ? { kind: 'replica', masterId: of } : { kind: 'shard', replicas },
+    free,
+  );
   if (plan.kind === 'cannot') throw new Failure(plan.why);
-  return { ...plan, title: text('Add'), lines: [] };
+  return { ...plan, title: text('Add'), stepLines: [] };
 }
 
 const words = async (n: number): Promise<string> => JSON.stringify((await input(n)).items);
@@ -34,7 +38,7 @@ test('one Enter accepts a shard with a replica and slots, and nothing says that 
   expect(await words(1)).toContain('An equal share');
   expect(await words(1)).not.toMatch(/no slots|empty/);
   (await input(1)).enter();
-  expect((await done).answers).toEqual({ replicas: 1, rebalance: true });
+  expect((await done).answers).toEqual({ replicaCount: 1, shouldRebalance: true });
   expect(inputsShown()).toBe(1);
 });
 
@@ -45,7 +49,10 @@ test('changes are planned again, and the summary shows their consequences', asyn
   expect(await words(5)).toMatch(/Without replicas.*stays empty/);
   expect(await words(5)).not.toContain('share');
   (await input(5)).enter();
-  expect(await done).toMatchObject({ answers: { rebalance: false }, proposal: { request: { replicas: 0 } } });
+  expect(await done).toMatchObject({
+    answers: { shouldRebalance: false },
+    proposal: { request: { replicas: 0 } },
+  });
 });
 
 test('Escape returns from a question, and cancels in the summary', async () => {
@@ -63,5 +70,5 @@ test.each([
 ])('a new replica follows %s', async (_, clicked, of) => {
   const done = askForReplicaAddition(cluster, clicked, propose);
   (await input(1)).enter();
-  expect((await done).request).toEqual({ kind: 'replica', of });
+  expect((await done).request).toEqual({ kind: 'replica', masterId: of });
 });

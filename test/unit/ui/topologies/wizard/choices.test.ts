@@ -106,7 +106,7 @@ describe('images', () => {
 
   test('what the engine has is marked, and comes first when an image could not be had', () => {
     const choices = imageChoices(['docker.io/library/redis:7.2', 'valkey/valkey:9']);
-    const local = choices.filter((choice) => choice.local).map(({ image }) => image);
+    const local = choices.filter((choice) => choice.isOnEngine).map(({ image }) => image);
     expect(local).toEqual(['valkey/valkey:9', 'redis:7.2']);
     expect(sortLocalImagesFirst(choices).map(({ image }) => image)).toEqual([
       ...local,
@@ -117,7 +117,7 @@ describe('images', () => {
   test('the requested image is offered, even if it is not a known server image', () => {
     expect(offered([], 'redis:7.2')).toEqual(OFFICIAL_IMAGES);
     expect(offered([], 'my/cache:1')).toEqual(['my/cache:1', ...OFFICIAL_IMAGES]);
-    expect(imageChoices(['my/cache:1'], 'my/cache:1')[0]).toEqual({ image: 'my/cache:1', local: true });
+    expect(imageChoices(['my/cache:1'], 'my/cache:1')[0]).toEqual({ image: 'my/cache:1', isOnEngine: true });
   });
 
   test('images of tools such as RedisInsight or an exporter are not taken for servers', () => {

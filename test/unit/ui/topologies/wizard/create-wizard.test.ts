@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled, Failure } from '../../../../../src/core/model/failure';
 import type { SwarmMachineInfo } from '../../../../../src/core/model/machines';
-import type { AbsentMachine } from '../../../../../src/core/model/snapshot';
+import type { UnreachableMachine } from '../../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
 import { runPromptSteps } from '../../../../../src/ui/core/dialogs/prompt';
@@ -19,7 +19,7 @@ interface Around {
   taken?: string[];
   images?: string[];
   machines?: string[];
-  absentMachines?: readonly AbsentMachine[];
+  absentMachines?: readonly UnreachableMachine[];
   machineFacts?: readonly SwarmMachineInfo[];
   ports?: (spec: Spec) => Promise<Spec>;
   correction?: WizardCorrection;
@@ -29,10 +29,10 @@ async function run({ correction, ...around }: Around = {}) {
   const taken = around.taken ?? [];
   const surroundings = {
     defaultImage: 'redis:8',
-    machines: around.machines ?? [],
-    absentMachines: around.absentMachines ?? [],
+    respondingMachineNames: around.machines ?? [],
+    unreachableMachines: around.absentMachines ?? [],
     machineFacts: around.machineFacts ?? [],
-    needsHostClients: around.needsHostClients ?? false,
+    reachesOnlyPublishedPorts: around.needsHostClients ?? false,
     listTakenNames: async () => taken,
     listLocalImages: async () => around.images ?? ['redis:8.0', 'redis:7.0', 'ubuntu:24.04'],
     withFreePorts: around.ports ?? (async (spec: Spec) => spec),

@@ -6,7 +6,7 @@ import { topology } from '../../../../fixtures/offline/observed';
 
 test('if a new shard gets no slots, the error says that it was added, and Try Again repeats only the move', async () => {
   const query = vi.fn().mockRejectedValue(new Failure(text('n1 is down'), { remedies: ['retry'] }));
-  const context = { monitor: { query } } as never;
+  const context = { monitor: { queryNodesOrThrow: query } } as never;
   const failure = await rebalanceAfterAddingShard(context, topology('cluster', [])).catch((error) => error);
   expect(failure).toMatchObject({
     message: expect.stringMatching(/^The shard was added.*n1 is down/),

@@ -1,5 +1,0 @@
-// The program that the test library starts for each topology.
-import { enableCompileCache } from './core/compile-cache';
-
-enableCompileCache();
-void import('./library/keeper').then(({ runTopologyKeeper }) => runTopologyKeeper());

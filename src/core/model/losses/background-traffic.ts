@@ -29,6 +29,9 @@ const EXTRA_BYTES = [0, 23, 37] as const;
 
 const HELLO_INTERVAL_SECONDS = 2;
 
+/** A sentinel sends no more to a server while this many of its commands are unanswered (sentinel.c). */
+const SENTINEL_MAX_PENDING_COMMANDS = 100;
+
 /** The PUBLISH of a hello message without its two addresses, two epochs and the master's name (sentinel.c, sentinelSendHello). */
 const HELLO_FRAME_BYTES = 49 + 40 + 7;
 
@@ -67,7 +70,9 @@ export function likelihoodOfWritesInRange(
         seconds + failureDetectionSeconds(topology) + REPL_TIMEOUT_SECONDS,
       );
   if (matchesBackgroundTraffic(bytes, expectedTraffic, MAX_SPREAD_BYTES)) return 'none';
-  if (!info || hasOtherPublishers(info, sentinelNodes(topology).length)) return 'possible';
+  if (!info) return 'possible';
+  const queuedHellos = queuedHelloLimit(info, sentinelNodes(topology).length);
+  if (queuedHellos === undefined) return 'possible';
   const deletions = ['expired_keys', 'expired_subkeys', 'evicted_keys'].map((field) =>
     Number(info.get(field) ?? 0),
   );
@@ -75,7 +80,7 @@ export function likelihoodOfWritesInRange(
   // One digit that we have miscounted in a hello message must not turn into a verdict.
   const isWithinExpected =
     (expectedTraffic.helloCount > 0 || deletionBytes > 0) &&
-    bytes <= maxBytesOf(expectedTraffic) + deletionBytes;
+    bytes <= maxBytesOf(expectedTraffic) + queuedHellos * expectedTraffic.helloBytes[1] + deletionBytes;
   return isWithinExpected || matchesBackgroundTraffic(bytes, maxTraffic, Number.POSITIVE_INFINITY)
     ? 'possible'
     : 'certain';
@@ -155,9 +160,16 @@ function matchesBackgroundTraffic(bytes: number, background: BackgroundTraffic, 
   return false;
 }
 
-/** Messages are replicated too, except in a cluster. A replica gets each hello message twice: directly, and from its master. */
-function hasOtherPublishers(info: InfoFields, sentinels: number): boolean {
+/**
+ * How many hello messages may have piled up in a write pause, in which a sentinel repeats its unanswered one every 100 ms.
+ * @returns undefined if clients have published messages too, which are replicated except in a cluster
+ */
+function queuedHelloLimit(info: InfoFields, sentinels: number): number | undefined {
   const calls = (command: string): number => parseCommandCounts(info).get(command)?.executed ?? 0;
+  // A replica gets each hello message twice: directly, and from its master.
   const hellos = sentinels * (2 * (Number(info.get('uptime_in_seconds')) / HELLO_INTERVAL_SECONDS) + 10);
-  return info.get('cluster_enabled') !== '1' && calls('publish') + calls('spublish') > hellos;
+  const excess = calls('publish') + calls('spublish') - hellos;
+  if (info.get('cluster_enabled') === '1' || !(excess > 0)) return 0;
+  const limit = calls('client|pause') > 0 ? sentinels * SENTINEL_MAX_PENDING_COMMANDS : 0;
+  return excess <= limit ? limit : undefined;
 }

@@ -19,6 +19,8 @@ const HELLO = `*3\r\n$7\r\nPUBLISH\r\n$18\r\n__sentinel__:hello\r\n$${message.le
 
 const PING = '*1\r\n$4\r\nping\r\n'.length;
 
+const PAUSED = 'cmdstat_client|pause:calls=3,usec=1';
+
 const facts = (bytes: number, info = '', wasLinkAlive = true) => ({
   bytes,
   wasLinkAlive,
@@ -37,6 +39,19 @@ test.each([
     'what may be the messages of a program',
     17 * HELLO + 200 * 31,
     'cmdstat_publish:calls=900,usec=1',
+    'possible',
+  ],
+  [
+    'hello messages that piled up in a write pause',
+    250 * HELLO + 31,
+    `${PAUSED}\ncmdstat_publish:calls=500,usec=1`,
+    'possible',
+  ],
+  ['300 KB of writes before such a pause', 300_000, `${PAUSED}\ncmdstat_publish:calls=500,usec=1`, 'certain'],
+  [
+    'more messages than such a pause explains',
+    300_000,
+    `${PAUSED}\ncmdstat_publish:calls=900,usec=1`,
     'possible',
   ],
 ])('under Sentinel, a discarded range with %s is judged for client writes', (_, bytes, info, verdict) => {

@@ -183,7 +183,7 @@ const planFor = (name: string, more: object = {}) => ({
     ...more,
   },
   strategies: [],
-  permanentEdits: [{ what: edit(name), nodeIds: [`t/${name}`] }],
+  permanentEdits: [{ instruction: edit(name), nodeIds: [`t/${name}`] }],
 });
 
 const previewOf = (plans: object[], examined = replication()) =>

@@ -233,7 +233,7 @@ test.each<[Files, string, number, number]>([
 ])('the error for %j has its place, but not its text', (files, file, line, column) => {
   const failure = failureOf(files);
   expect(failure).toBeInstanceOf(UnreadableFileFailure);
-  expect(failure).toMatchObject({ place: { file, line, column } });
+  expect(failure).toMatchObject({ position: { file, line, column } });
   expect(failure?.message).not.toContain('s3cret');
 });
 

@@ -171,7 +171,7 @@ test('a report gives a fix once, invents no command, and counts only what was fo
   expect(report).toContain('MULTI ... EXEC: orders stock:*');
   for (const nameOf of [clusterFindingId, clusterFindingLabel])
     expect(executed(commands, 'ioredis', check.findings.map(nameOf)).findings).toMatchObject(
-      Array(3).fill({ accepted: true }),
+      Array(3).fill({ isAccepted: true }),
     );
 });
 

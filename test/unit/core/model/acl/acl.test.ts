@@ -102,7 +102,7 @@ test('every node, sentinels too, gets the users file, and none does if there is 
       addresses: Array.from({ length: nodeCount(spec('sentinel')) }, (_, i) => `10.0.0.${i + 2}`),
       randomId: () => '0'.repeat(40),
     }).nodes.map((n) => n.files.find((f) => f.name === '.topology-users')?.content);
-  expect(new Set(plan({ users }, {}))).toEqual(new Set([formatUsersFile(users)]));
+  expect(new Set(plan({ userPasswords: users }, {}))).toEqual(new Set([formatUsersFile(users)]));
   expect(new Set(plan({ password: 'x' }, { auth: 'password' }))).toEqual(new Set([undefined]));
 });
 

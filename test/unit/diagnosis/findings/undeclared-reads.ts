@@ -62,7 +62,7 @@ const INPUTS: Record<keyof NodeEvidence, RuleInput | undefined> = {
 };
 
 /** These fields of a container are the node's address. */
-const ADDRESS = ['ip', 'name', 'cutOffFrom'];
+const ADDRESS = ['ip', 'name', 'disconnectedFromNetwork'];
 
 /** Runs each rule, and names what it reads without declaring it. */
 export function undeclaredReads(

@@ -213,7 +213,7 @@ test.each([
 test('the name of a pod that was scaled away is no misspelling', () => {
   const changed = recording('sidecars');
   const {
-    views: [view],
+    masterViews: [view],
   } = changed.answers['cache-0:26379'];
   const ip = 'cache-5.cache.shop.svc';
   view.otherSentinels.push({ ...view.otherSentinels[0], ip, runId: '5', flags: ['s_down', 'sentinel'] });

@@ -234,7 +234,7 @@ test('a result tells a cause once for all its nodes', () => {
 });
 
 test('the last command of a preview does what it claims, if a plan needs --accept-loss', () => {
-  const lossy = planFor('n1', { losses: [said('n1 loses keys')] });
+  const lossy = planFor('n1', { lossesNeedingConsent: [said('n1 loses keys')] });
   const lines = (...plans: object[]) => repairPreviewLines(previewOf(plans), NO_FILES, CALL);
   expect(lines(lossy).at(-1)).toBe(
     'To do it, and accept the loss: redis-topology-lab repair shop --yes --accept-loss',

@@ -32,7 +32,7 @@ import { registerReportProvider, showReport } from './ui/core/report-documents';
 import { runCommandReportingErrors } from './ui/core/run-command';
 import { settings } from './ui/core/settings';
 import { showStatusBar } from './ui/core/status-bar';
-import { replaceElementsWithRowIds } from './ui/core/tree/tree-row-reloader';
+import { isRowMissing, setSelectedRowId } from './ui/core/tree/selection';
 import { TopologyTreeView } from './ui/core/tree/tree-view';
 import { ActivityStorage } from './ui/dashboard/activity-storage';
 import { createPanelBackends, DashboardPanels } from './ui/dashboard/panels';
@@ -123,7 +123,6 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     locks,
     maxBlockingCallMs: settings.migrationBlockBudgetMs,
     notify: (what, options) => showNotices(log, [{ message: what, ...options }]),
-    isDashboardVisible: (topologyId) => panels.isVisible(topologyId),
     version: String(context.extension.packageJSON.version),
     openDashboard: (topologyId, wantedView, preserveFocus) =>
       panels.open(topologyId, wantedView, preserveFocus),
@@ -137,6 +136,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     workspaceState: context.workspaceState,
     globalState: context.globalState,
     storageFolder: context.globalStorageUri.fsPath,
+    extensionUri: context.extensionUri,
     showExtensionLog: () => outputChannel.show(),
     nextStartCache: nextStarts,
     isWorkspaceTrusted: () => workspace.isTrusted,
@@ -160,7 +160,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     sessions.attachToEngines((session) =>
       cleanUpInterruptedOperations(commandContext.contextForEngineOf(session.id)),
     ),
-    reportComposeProblems(nextStarts, log, lintRulesUrl(context.extension.packageJSON)),
+    reportComposeProblems(nextStarts, log),
     nextStarts,
     panels,
     view.onDidSelect((id) => panels.followSelection(id)),
@@ -179,10 +179,6 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     activationMs: (({ user, system }) => (user + system) / 1000)(process.cpuUsage(cpuAtStart)),
   };
 }
-
-/** The web address of the page that explains the linter's rules. Only the manifest of a release names its repository. */
-const lintRulesUrl = ({ homepage, version }: { homepage?: string; version: string }): string | undefined =>
-  homepage && `${homepage}/blob/v${version}/docs/lint.md`;
 
 /** The engines selected in the settings. Each is connected to on first use. */
 export function createEngineSessions(
@@ -279,13 +275,10 @@ function registerCommands(
     new Disposable(() => clearTimeout(preloadTimer)),
     ...declaredCommands.map(({ command: id }) =>
       commands.registerCommand(id, async (...args: unknown[]) => {
+        // A right-click does not select its row, so the selection must not stand in for one that is missing.
+        if (isRowMissing(args)) setSelectedRowId(undefined);
         const { COMMANDS } = await import('./ui/deferred');
-        await runCommandReportingErrors(
-          context,
-          id,
-          toCommandArguments(args.map(replaceElementsWithRowIds)),
-          COMMANDS[id],
-        );
+        await runCommandReportingErrors(context, id, toCommandArguments(args), COMMANDS[id]);
       }),
     ),
   );

@@ -1,10 +1,7 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Locator, Page } from 'playwright-core';
-import { quickFailover } from '../fixtures/fixture';
-
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { Testbed } from '../journey/testbed';
-
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { ensureChromium } from '../lab/editor/chromium';
 import { ensureEditor } from '../lab/editor/install';
@@ -12,109 +9,149 @@ import { withEditor } from '../lab/editor/open-editor';
 import type { Workbench } from '../lab/editor/workbench';
 import { buildExtension, extensionVsix } from '../lab/extension-package';
 import { median } from '../lab/median';
-import { run as runProgram } from '../lab/run';
-import type { Say } from '../lab/say';
+import { messageOf, type Say } from '../lab/say';
+import { EVENTS, type EventDelays, Failovers } from './tree/failovers';
 
-const RUNS = 5;
+const RUNS = 3;
+const CLICKS = 50;
+/** A click beside the busy loops takes several seconds. */
+const BUSY_CLICKS = Number(process.env.LAB_BUSY_CLICKS ?? 15);
 const LOADS = [
-  { loops: 0, goal: 300 },
-  { loops: 6, goal: 1000 },
+  { loops: 0, goalMs: 300, clicks: CLICKS - BUSY_CLICKS },
+  { loops: 20, goalMs: 1000, clicks: BUSY_CLICKS },
 ] as const;
 
+/** A click that asked which node has also reached the node that was then chosen. */
+type ClickOutcome = 'reached its node' | 'asked' | 'failed' | 'reached another node';
+
 /**
- * How long after the status bar the tree shows a killed master, with the dashboard open. The engine must have no other
- * topology that is unhealthy. `LAB_VSIX` measures another build.
+ * How long after the status bar the tree shows the steps of a failover, and what becomes of right-clicks meanwhile, with
+ * the dashboard open and sample traffic running. The engine must have no other topology. `LAB_EDITOR=oldest` chooses the
+ * oldest VS Code, and `LAB_VSIX` another build.
  */
 export async function run(say: Say): Promise<BenchResult> {
-  await ensureEditor(say);
+  const editor = process.env.LAB_EDITOR === 'oldest' ? 'oldest' : 'newest';
+  await ensureEditor(say, editor);
   await ensureChromium(say);
   if (!process.env.LAB_VSIX) await buildExtension(say);
   const vsix = [await extensionVsix(say)];
   const testbed = new Testbed();
   const rows: BenchRow[] = [];
+  const outcomes: ClickOutcome[] = [];
   try {
-    const { name } = await testbed.make('sentinel', quickFailover(60_000));
-    await withEditor('bench/tree', { vsix, waitMs: 90_000 }, async ({ workbench }) => {
-      await workbench.openContainer('Redis Topologies');
-      await workbench.clickAction(healthyRow(workbench, name), 'Open Dashboard');
-      await workbench.webview('.shape');
-      for (const { loops, goal } of LOADS) {
-        const delays: number[] = [];
-        for (let i = 0; i < RUNS; i++) delays.push(await delayOfKill(workbench, testbed, name, loops));
-        say(`${loops} busy loops: ${delays.map(Math.round).join(', ')} ms`);
-        const ours = median(delays);
-        rows.push({
-          what: `the tree behind the status bar, beside ${loops} busy loops`,
-          ours,
-          unit: 'ms',
-          goal: `<= ${goal}`,
-          met: ours <= goal,
-          runs: RUNS,
+    const topology = await testbed.make('cluster', { replicasPerMaster: 1, nodeTimeoutMs: 3000 });
+    await withEditor('bench/tree', { vsix, editor, waitMs: 60_000 }, async ({ workbench }) => {
+      await openDashboardWithTraffic(workbench, topology.name);
+      const failovers = await Failovers.record(workbench.page, testbed, topology);
+      for (const { loops, goalMs, clicks } of LOADS)
+        await besideBusyLoops(loops, async () => {
+          const runs: EventDelays[] = [];
+          while (runs.length < RUNS) runs.push(await failovers.runOne());
+          rows.push(...delayRows(runs, loops, goalMs, say));
+          outcomes.push(...(await clickDuringFailovers(workbench, failovers, clicks, say)));
         });
-      }
     });
-    return { section: 'tree', rows };
+    return { section: editor === 'newest' ? 'tree' : 'tree-oldest', rows: [...rows, ...clickRows(outcomes)] };
   } finally {
     await testbed.dispose();
   }
 }
 
-const healthyRow = (workbench: Workbench, name: string): Locator =>
-  workbench.treeRow(new RegExp(`^${name}, .*healthy, `));
+async function openDashboardWithTraffic(workbench: Workbench, name: string): Promise<void> {
+  await workbench.openContainer('Redis Topologies');
+  await workbench.clickAction(workbench.treeRow(new RegExp(`^${name}, .*healthy, `)), 'Open Dashboard');
+  const dashboard = await workbench.webview('.shape');
+  await dashboard.getByRole('button', { name: 'Start Sample Traffic', exact: true }).click();
+  await dashboard.getByRole('button', { name: 'Stop Traffic', exact: true }).waitFor();
+}
 
-async function delayOfKill(
-  workbench: Workbench,
-  testbed: Testbed,
-  name: string,
-  loops: number,
-): Promise<number> {
-  await healthyRow(workbench, name).waitFor();
-  const master = (await testbed.look(name)).nodes.find(({ intendedRole: intended }) => intended === 'master');
-  if (!master?.container) throw new Error(`${name} has no master`);
-  const { id } = master.container;
-  const docker = (command: string) => runProgram('docker', [command, id], { timeoutMs: 60_000 });
-  const busy = Array.from({ length: loops }, () =>
-    spawn(process.execPath, ['-e', 'for (const end = Date.now() + 100_000; Date.now() < end; );']),
+async function besideBusyLoops(count: number, measure: () => Promise<void>): Promise<void> {
+  // They end by themselves if this process is killed.
+  const loops = Array.from({ length: count }, () =>
+    spawn(process.execPath, ['-e', 'for (const end = Date.now() + 600_000; Date.now() < end; );']),
   );
   try {
-    await sleep(2000);
-    const [delay] = await Promise.all([
-      delayIn(workbench.page, name, master.name),
-      sleep(500).then(() => docker('kill')),
-    ]);
-    return delay;
+    if (count > 0) await sleep(3000);
+    await measure();
   } finally {
-    for (const one of busy) one.kill();
-    await docker('start');
+    for (const loop of loops) loop.kill();
   }
 }
 
-/** Both moments are taken in the page, so that the time of our own requests does not count. */
-const delayIn = (page: Page, topology: string, master: string): Promise<number> =>
-  page.evaluate(
-    (names) =>
-      new Promise<number>((resolve, reject) => {
-        let bar: number | undefined;
-        let tree: number | undefined;
-        const observer = new MutationObserver(() => {
-          const labels = [...document.querySelectorAll('.part.sidebar [role=treeitem]')].map(
-            (row) => row.getAttribute('aria-label') ?? '',
-          );
-          const isShown = names.every((name) =>
-            labels.some((label) => label.startsWith(`${name}, `) && !label.includes(', healthy, ')),
-          );
-          if (isShown) tree ??= performance.now();
-          if (document.querySelector('[id*="redisTopologyLab.health"] .codicon-error'))
-            bar ??= performance.now();
-          if (bar === undefined || tree === undefined) return;
-          observer.disconnect();
-          resolve(tree - bar);
-        });
-        observer.observe(document.body, { subtree: true, childList: true, attributeFilter: ['aria-label'] });
-        setTimeout(
-          () => reject(new Error(`the kill was not shown: status bar ${bar}, tree ${tree}`)),
-          50_000,
-        );
-      }),
-    [topology, master],
+const delayRows = (runs: readonly EventDelays[], loops: number, goalMs: number, say: Say): BenchRow[] =>
+  EVENTS.map((event) => {
+    const delays = runs.map((one) => one[event]);
+    const what = `the tree behind the status bar, ${event}, beside ${loops} busy loops`;
+    say(`${what}: ${delays.map(Math.round).join(', ')} ms`);
+    const ours = median(delays);
+    return { what, ours, unit: 'ms', goal: `<= ${goalMs}`, met: ours <= goalMs, runs: runs.length };
+  });
+
+const clickRows = (outcomes: readonly ClickOutcome[]): BenchRow[] =>
+  (['failed', 'reached another node', 'asked'] as const).map((outcome) => {
+    const ours = outcomes.filter((one) => one === outcome).length;
+    const isAllowed = outcome === 'asked';
+    return {
+      what: `right-clicks that ${outcome}`,
+      ours,
+      unit: 'clicks',
+      goal: isAllowed ? 'any' : '0',
+      met: isAllowed || ours === 0,
+      runs: outcomes.length,
+    };
+  });
+
+/** Clicks the two nodes of the shard that is failing over, in turn, while one failover follows another. */
+async function clickDuringFailovers(
+  workbench: Workbench,
+  failovers: Failovers,
+  count: number,
+  say: Say,
+): Promise<ClickOutcome[]> {
+  const outcomes: ClickOutcome[] = [];
+  let isClicking = count > 0;
+  const failOver = async () => {
+    while (isClicking) await failovers.runOne();
+  };
+  const click = async () => {
+    while (outcomes.length < count) {
+      const node = failovers.currentShard[outcomes.length % 2 === 0 ? 0 : 1];
+      const outcome = await copyAddressOf(workbench, node).catch(async (error: unknown) => {
+        say(`the click on ${node.name} failed: ${messageOf(error)}`);
+        await workbench.page.keyboard.press('Escape');
+        return 'failed' as const;
+      });
+      outcomes.push(outcome);
+    }
+  };
+  await Promise.all([failOver(), click().finally(() => (isClicking = false))]);
+  say(
+    `${count} clicks, of which ${outcomes.filter((one) => one === 'reached its node').length} went straight through`,
   );
+  return outcomes;
+}
+
+/** The clipboard tells which node the command has reached. */
+async function copyAddressOf(workbench: Workbench, node: NodeSnapshot): Promise<ClickOutcome> {
+  const { page, quickInput } = workbench;
+  await page.evaluate(() => navigator.clipboard.writeText('nothing'));
+  await workbench.chooseFromMenu(
+    workbench.treeRow(new RegExp(`^${node.name}, `)),
+    'More',
+    'Copy Node Address',
+  );
+  let hasAsked = false;
+  for (const end = Date.now() + 20_000; Date.now() < end; await sleep(50)) {
+    const port = /:(\d+)$/.exec(await page.evaluate(() => navigator.clipboard.readText()))?.[1];
+    if (port !== undefined) {
+      if (![node.port, node.container?.publishedPort].includes(Number(port))) return 'reached another node';
+      return hasAsked ? 'asked' : 'reached its node';
+    }
+    if (!hasAsked && (await quickInput.widget.isVisible())) {
+      hasAsked = true;
+      // Other rows name the node too, as their master.
+      await quickInput.widget.locator('.label-name').getByText(node.name, { exact: true }).click();
+    }
+  }
+  throw new Error('no address was copied');
+}

@@ -5,7 +5,7 @@ import { eventually } from './eventually';
 import { activated } from './extension';
 import { Topologies } from './topologies';
 
-describe('while VS Code is loading the tree', function () {
+describe('when VS Code loads a topology’s rows again', function () {
   this.timeout(90_000);
   let api: TestApi;
   let topologies: Topologies;
@@ -38,28 +38,13 @@ describe('while VS Code is loading the tree', function () {
     }
   }
 
-  /** Runs `meanwhile` before VS Code's next request for a row's children is answered, as if the request were slow. */
-  function delayChildrenOf(parent: string, meanwhile: () => Promise<unknown>): Promise<unknown> {
-    const { dataProvider: tree } = api.view;
-    const original = tree.getChildren;
-    return new Promise((resolve) => {
-      const getChildren = (id?: string) => {
-        if (id !== parent) return original.call(tree, id);
-        tree.getChildren = original;
-        const waited = meanwhile();
-        resolve(waited);
-        return waited.then(() => tree.getChildren(id));
-      };
-      Object.assign(tree, { getChildren });
-    });
-  }
-
-  it('a replica that is promoted stays selected @long', async () => {
+  it('a replica that is promoted stays selected and in its place @long', async () => {
     const { view, monitor } = api;
     const topology = await topologies.make('replication', 'selection');
-    const master = await eventually('the master’s row', () => view.dataProvider.getChildren(topology)[0]);
-    await eventually('the replicas’ rows', () => view.dataProvider.getChildren(master).length === 2);
-    const [promoted, other] = view.dataProvider.getChildren(master);
+    const rows = () => view.dataProvider.getChildren(topology);
+    await eventually('the nodes’ rows', () => rows().length === 3);
+    const before = rows();
+    const [, promoted, other] = before;
     assert.ok(promoted && other);
     const isSelected = () => view.selection.includes(promoted);
     await view.reveal(promoted);
@@ -67,31 +52,31 @@ describe('while VS Code is loading the tree', function () {
 
     await commands.executeCommand('redisTopologyLab.stop', other);
     await (await monitor.connectionTo(promoted)).run(['REPLICAOF', 'NO', 'ONE']);
-    await eventually('the row has moved', () => view.dataProvider.getParent(promoted) === topology);
+    await eventually('the row says master', () =>
+      String(view.dataProvider.getTreeItem(promoted).description).startsWith('master'),
+    );
 
     await eventually('the new master is selected', isSelected);
+    assert.deepEqual(rows(), before);
   });
 
-  it('a row that the user expands stays expanded @long', async () => {
-    const { view } = api;
+  it('the sentinels stay expanded @long', async () => {
+    const { dataProvider: tree } = api.view;
     const topology = await topologies.make('sentinel', 'expansion');
-    await eventually('the rows', () => view.dataProvider.getChildren(topology).length === 2);
-    const [master, sentinels] = view.dataProvider.getChildren(topology);
-    assert.ok(master && sentinels);
-    const replica = await eventually('a replica’s row', () => view.dataProvider.getChildren(master)[0]);
+    await eventually('the rows', () => tree.getChildren(topology).length === 4);
+    const [, replica, , sentinels] = tree.getChildren(topology);
+    assert.ok(replica && sentinels);
     await commands.executeCommand('redisTopologyLab.topologies.focus');
     await eventually('the sentinels are the last row', async () =>
       (await selectLastRow(topology)).includes(sentinels),
     );
 
-    const loaded = delayChildrenOf(master, async () => commands.executeCommand('list.expand'));
+    await commands.executeCommand('list.expand');
     await commands.executeCommand('redisTopologyLab.pause', replica);
-    await loaded;
     await commands.executeCommand('redisTopologyLab.unpause', replica);
 
-    // Until VS Code has finished loading, the row is expanded either way, but has no children.
     await eventually('a sentinel is the last row', async () =>
-      (await selectLastRow(topology)).some((id) => view.dataProvider.getParent(id) === sentinels),
+      (await selectLastRow(topology)).some((id) => tree.getParent(id) === sentinels),
     );
   });
 });

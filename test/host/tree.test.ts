@@ -1,4 +1,5 @@
 import { strict as assert } from 'node:assert';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { commands, env, type TreeItem, TreeItemCollapsibleState, window } from 'vscode';
 import type { OperationContext } from '../../src/core/model/operation-context';
 import { defaultSpec } from '../../src/core/model/spec';
@@ -44,17 +45,17 @@ describe('the tree', function () {
     if (id) await removeTopology({ monitor: api.monitor, operation: work }, id);
   });
 
-  it('shows a topology, its master and the replicas beneath it', () => {
+  it('shows a topology, and its nodes directly beneath it', () => {
     assert.ok(rows().includes(id));
     const item = row(id);
     assert.equal(item.label, name);
     assert.match(String(item.description), /^Replication · 3 nodes$/);
     assert.match(item.accessibilityInformation?.label ?? '', /healthy/);
-    const masters = rows(id);
-    assert.equal(masters.length, 1);
-    assert.equal(rows(masters[0]).length, 2);
-    assert.match(String(row(masters[0] ?? '').description), /^master/);
-    assert.equal(row(masters[0] ?? '').collapsibleState, TreeItemCollapsibleState.Expanded);
+    const [master, ...replicas] = rows(id).map(row);
+    assert.equal(master?.description, 'master');
+    assert.equal(replicas.length, 2);
+    for (const { description } of replicas) assert.match(String(description), /^replica of .*\d+$/);
+    for (const node of rows(id)) assert.equal(row(node).collapsibleState, TreeItemCollapsibleState.None);
   });
 
   it('opens the dashboard at a click on a topology or a node, without arguments that VS Code could forget', async () => {
@@ -85,10 +86,10 @@ describe('the tree', function () {
     await showsIcon(node, 'circle-outline');
     assert.match(row(node).contextValue ?? '', /\bstartable\b/);
     assert.doesNotMatch(row(node).contextValue ?? '', /\bstoppable\b/);
-    assert.deepEqual(outline().sort(), [...before].sort());
+    assert.deepEqual(outline(), before);
     await showsIcon(id, 'warning');
     await commands.executeCommand('redisTopologyLab.start', node);
-    await showsIcon(node, 'pass-filled');
+    await showsIcon(node, 'copy');
     await showsIcon(id, 'pass-filled');
     assert.deepEqual(outline(), before);
   });
@@ -99,25 +100,32 @@ describe('the tree', function () {
     await showsIcon(node, 'warning');
     assert.match(row(node).contextValue ?? '', /\bunpausable\b/);
     await commands.executeCommand('redisTopologyLab.unpause', node);
-    await showsIcon(node, 'pass-filled');
+    await showsIcon(node, 'copy');
   });
 
   it('acts on all selected rows @long', async () => {
-    const nodes = rows(rows(id)[0]);
+    const nodes = rows(id).slice(1);
     await commands.executeCommand('redisTopologyLab.kill', nodes[0], nodes);
     for (const node of nodes) {
       await eventually(`${node} ended`, () => row(node).contextValue?.includes('startable'));
     }
     await commands.executeCommand('redisTopologyLab.startAll', id);
-    for (const node of nodes) await showsIcon(node, 'pass-filled');
+    for (const node of nodes) await showsIcon(node, 'copy');
   });
 
-  it('fires at most five change events a second', async () => {
-    let fired = 0;
-    const listening = api.view.dataProvider.onDidChangeTreeData(() => fired++);
-    await new Promise((done) => setTimeout(done, 2000));
+  it('sends no change while the topology is healthy and takes writes', async () => {
+    await showsIcon(id, 'pass-filled');
+    const master = await api.monitor.connectionTo(rows(id)[0] ?? '');
+    const sent: unknown[] = [];
+    const listening = api.view.dataProvider.onDidChangeTreeData((ids) => {
+      sent.push(...(ids ?? []).filter((one) => one.startsWith(id)));
+    });
+    for (let i = 0; i < 60; i++) {
+      await master.run(['SET', `key:${i}`, 'value']);
+      await sleep(50);
+    }
     listening.dispose();
-    assert.ok(fired <= 10, `${fired} changes in 2 s`);
+    assert.deepEqual(sent, []);
   });
 
   it('copies the address under which a node is published', async () => {

@@ -232,7 +232,7 @@ export function authoritativeMaster(snapshot: TopologySnapshot): NodeSnapshot | 
   return masterChosenBySentinels(snapshot) ?? onlyItem(mastersWithReplicas);
 }
 
-const byShardAndIndex = (a: NodeSnapshot, b: NodeSnapshot) =>
+export const byShardAndIndex = (a: NodeSnapshot, b: NodeSnapshot): number =>
   (a.shard ?? 0) - (b.shard ?? 0) || a.index - b.index;
 
 /**

@@ -11,8 +11,9 @@ import {
 } from '../../diagnosis/watch/watch-address';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog } from '../core/dialogs/confirm';
+import { pickerFor } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
-import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
+import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { failureSentence, joinNames, localize, t } from '../core/localize';
 import { SavedAddressMonitor } from './saved-addresses';
 
@@ -78,13 +79,14 @@ async function addServersAt(context: CommandContext, address: string): Promise<v
   }
 }
 
-export const removeServersCommand: CommandHandler = async (context, [id]) => {
+export const removeServersCommand: CommandHandler = async (context, args) => {
+  const [id] = args;
   const savedAddresses = savedAddressMonitorOf(context);
   const items = savedAddresses.surveys
     .filter((one) => typeof id !== 'string' || one === savedAddresses.surveyOf(id))
     .map((one) => ({ label: one.name, id: one.id }));
   await savedAddresses.remove(
-    (await pickUnlessSingle(items, { placeHolder: t('Select the servers to stop watching') })).id,
+    (await pickerFor(args)(items, { placeHolder: t('Select the servers to stop watching') })).id,
   );
 };
 

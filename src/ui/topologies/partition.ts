@@ -5,9 +5,9 @@ import { text } from '../../core/model/text';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
 import type { CommandHandler } from '../core/command-context';
 import { confirmAndRunProposal } from '../core/dialogs/confirm';
-import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { pickNodes, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
+import { rowsInCommandArgs } from '../core/tree/selection';
 
 /** Cuts the chosen nodes off from the others, and opens the dashboard, which shows the two sides. */
 export const partitionCommand: CommandHandler = async (baseContext, args) => {
@@ -17,7 +17,7 @@ export const partitionCommand: CommandHandler = async (baseContext, args) => {
     baseContext,
     args,
     prompt,
-    ({ node, topology }) => args.length > 0 || canPartition(node, topology),
+    ({ node, topology }) => rowsInCommandArgs(args).length > 0 || canPartition(node, topology),
     { canPickMany: true },
   );
   const { id } = chosenNodes[0].topology;
@@ -41,6 +41,5 @@ export const healPartitionCommand: CommandHandler = async (baseContext, args) =>
   if (!topology.partition && !topology.unhealedPartition) return context.notify(proposal.title);
   const progressTitle = t('Healing the partition of {0}', topology.name);
   const { summary, remarks } = await confirmAndRunProposal(context, proposal, t('Heal'), progressTitle);
-  if (remarks.length === 0) notifyResultUnlessVisible(context, topology.id, summary);
-  else for (const message of [summary, ...remarks]) context.notify(message);
+  for (const message of [summary, ...remarks]) context.notify(message);
 };

@@ -1,5 +1,6 @@
 import { claimedSlotsOf, clusterViewOf } from '../cluster-facts';
 import { formatBytes, formatCount } from '../format';
+import { shortNodeName } from '../node-names';
 import { type PeerReport, peerReportOn } from '../poll-results/peer-reports';
 import { whyServerRejectsClients } from '../poll-results/refusals';
 import type { Finding } from '../rules/rule';
@@ -35,6 +36,7 @@ export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { w
   }
   const master = masterOf(node, snapshot);
   const masterName = master?.name ?? masterAddress(node);
+  if (!withLag && health.sentence.key === '{0} behind') return text('replica of {0} · lagging', masterName);
   if (health.level !== 'ok') return text('replica of {0} · {1}', masterName, health.sentence);
   const lag = withLag ? lagBytes(node, snapshot) : undefined;
   return lag === undefined
@@ -95,7 +97,18 @@ function describeUnusualPollResult(pollResult: PollResult): Text | undefined {
   return link === 'down' ? text('disconnected') : undefined;
 }
 
-/** A node's description in a tree row: its role, a master's slots, and its state if that is unusual. */
+/** A data node's role in a tree row, with a master's slots or a replica's master; undefined if it has not reported one. */
+export function describeRoleInRow(node: NodeSnapshot, snapshot: TopologySnapshot): Text | undefined {
+  const role = observedRole(node);
+  if (role === 'master') return describeMaster(node, (slots) => text('master · {0}', formatSlots(slots, 2)));
+  if (role !== 'replica') return undefined;
+  const master = masterOf(node, snapshot);
+  if (!master) return text('replica of {0}', masterAddress(node));
+  const isNamedByPort = master.name === `${snapshot.name}-${master.port}`;
+  return text('replica of {0}', isNamedByPort ? String(master.port) : shortNodeName(master, snapshot));
+}
+
+/** A node's description in a narrow table: its role, a master's slots, and its state if that is unusual. */
 export function describeNodeInRow(node: NodeSnapshot): Text | undefined {
   const unusualState = describeUnusualNodeState(node);
   const role = observedRole(node);

@@ -10,7 +10,7 @@ import {
 } from '../topology';
 
 /** A replica with the replicas that copy from it instead of from the master. */
-export interface ReplicaChain {
+interface ReplicaChain {
   readonly node: NodeSnapshot;
   readonly subReplicas: readonly ReplicaChain[];
 }
@@ -25,7 +25,7 @@ export function isInReplicationLoop(node: NodeSnapshot, topology: TopologySnapsh
 }
 
 /** A shard's replicas, each beneath the one that it replicates. Those in a loop stay at the top. */
-export function replicaChains({ master, replicas }: Shard, snapshot: TopologySnapshot): ReplicaChain[] {
+function replicaChains({ master, replicas }: Shard, snapshot: TopologySnapshot): ReplicaChain[] {
   const sources = new Map<NodeSnapshot, NodeSnapshot>();
   for (const node of replicas) {
     const source = masterOf(node, snapshot);
@@ -71,10 +71,10 @@ export function isOrphanedReplica(node: NodeSnapshot, snapshot: TopologySnapshot
 }
 
 /** The key of the shard in which orphaned replicas are drawn. */
-export const orphanShardKey = ({ id }: TopologySnapshot): string => `${id}/astray`;
+const orphanShardKey = ({ id }: TopologySnapshot): string => `${id}/astray`;
 
 /**
- * The structure for the tree and the diagram. Replicas that a mistake has left without any master stand apart, instead of
+ * The structure for the diagram. Replicas that a mistake has left without any master stand apart, instead of
  * with the master of the shard that they were created for.
  */
 export function structureToDisplay(snapshot: TopologySnapshot): TopologyStructure {

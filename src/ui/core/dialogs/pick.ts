@@ -1,4 +1,4 @@
-import { type QuickPickItem, QuickPickItemKind, window } from 'vscode';
+import { type QuickPickItem, QuickPickItemKind } from 'vscode';
 import {
   type ContainerCapability,
   containerCapabilities,
@@ -11,6 +11,7 @@ import { topologyHealth } from '../../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { readOnlyFailure } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
+import { onlyItem } from '../../../core/model/util/collections';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import {
   ensureTopologiesListed,
@@ -22,7 +23,13 @@ import type { CommandContext } from '../command-context';
 import { engineDisplayName } from '../context-keys';
 import { type EditorCapability, editorCapabilities } from '../editor-capabilities';
 import { localize, t } from '../localize';
-import { getSelectedRowId, isSelectedInTree, sortSelectedFirst } from '../tree/selection';
+import {
+  getSelectedRowId,
+  isRowMissing,
+  isSelectedInTree,
+  rowsInCommandArgs,
+  sortSelectedFirst,
+} from '../tree/selection';
 import { pickUnlessSingle, quickPick, quickPickMany } from './quick-pick';
 
 /**
@@ -92,7 +99,6 @@ async function chooseTopology(
     await ensureTopologiesListed(monitor);
     return requireTopologyExists(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
   }
-  assertRowExists(args);
   const hasSeveralEngines = monitor.otherMonitors.length > 0;
   await ensureTopologiesListed(monitor).catch((error: unknown) => {
     if (addressTopologies.length === 0) throw error;
@@ -115,9 +121,10 @@ async function chooseTopology(
     detail: localize(topologyHealth(topology).sentence),
     topology,
   }));
-  // Ask even if there is only one candidate when stopping, which may have no further confirmation,
-  // or when the user has selected topology A, but only B supports the command.
+  // Ask even if there is only one candidate when stopping, which may have no further confirmation, when the clicked
+  // row is unknown, or when the user has selected topology A, but only B supports the command.
   const mustAsk =
+    isRowMissing(args) ||
     capability === 'stoppableAll' ||
     topologiesOfAllEngines(monitor).some(
       ({ topology }) => isSelectedInTree(topology.id) && !editorCapabilities(topology).includes(capability),
@@ -146,15 +153,12 @@ export async function pickNodes(
   const { monitor } = baseContext;
   assertNotWatchedByAddress(baseContext, args);
   await ensureTopologiesListed(monitor);
-  const [clickedRow, selectedRows] = args;
+  const ids = rowsInCommandArgs(args);
   const isEligible = (candidate: SelectedNode) =>
     typeof capability === 'function'
       ? capability(candidate)
       : capability === undefined || containerCapabilities(candidate.node).includes(capability);
-  if (typeof clickedRow === 'string') {
-    const rows: unknown[] =
-      Array.isArray(selectedRows) && selectedRows.includes(clickedRow) ? selectedRows : [clickedRow];
-    const ids = rows.filter((id) => typeof id === 'string');
+  if (ids.length > 0) {
     const hasNode = ({ store }: EngineMonitor, id: string) => store.findNode(id) !== undefined;
     if (ids.some((id) => !hasNode(monitor, id) && monitor.otherMonitors.some((other) => hasNode(other, id))))
       throw new Failure(text('The selected nodes are on different engines'), {
@@ -173,20 +177,22 @@ export async function pickNodes(
       ),
     );
   }
-  assertRowExists(args);
   const hasSeveralEngines = monitor.otherMonitors.length > 0;
   const topologies = sortSelectedFirst(topologiesOfAllEngines(monitor), ({ topology }) =>
     isSelectedInTree(topology.id),
   );
   const items = topologies.flatMap((one) => nodeItemsOf(one, hasSeveralEngines, isEligible));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
-  const [firstItem, ...otherItems] = items.filter(({ candidate }) => candidate);
   const isReadOnlyCommand = capability === undefined || capability === 'logs' || capability === 'reachable';
+  const onlyNodeItem =
+    isReadOnlyCommand && !isRowMissing(args) && onlyItem(items.filter(({ candidate }) => candidate));
   const options = { placeHolder: localize(prompt), matchOnDescription: true };
-  const picked = canPickMany
-    ? await quickPickMany(items, options)
-    : [isReadOnlyCommand && otherItems.length === 0 ? firstItem : await window.showQuickPick(items, options)];
-  const [first, ...rest] = picked.flatMap((item) => item?.candidate ?? []);
+  const wereSeveralSelected = Array.isArray(args[1]);
+  const picked =
+    canPickMany || wereSeveralSelected
+      ? await quickPickMany(items, options)
+      : [onlyNodeItem || (await quickPick(items, options))];
+  const [first, ...rest] = picked.flatMap((item) => item.candidate ?? []);
   if (!first) throw new Cancelled();
   return { context: baseContext.contextForEngineOf(first.node.id), chosenNodes: [first, ...rest] };
 }
@@ -209,7 +215,7 @@ export async function pickNodeToRead(
     .filter((node) => typeof id !== 'string' || node.id === id)
     .map((node) => ({ label: node.name, description: localize(describeNode(node, topology)), node }));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
-  return { node: (await pickUnlessSingle(items, { placeHolder: localize(prompt) })).node, topology };
+  return { node: (await pickerFor(args)(items, { placeHolder: localize(prompt) })).node, topology };
 }
 
 interface NodeItem extends QuickPickItem {
@@ -290,17 +296,10 @@ export async function chooseMigratingTopologyId(
     label: sessions.sessionOf(topologyId)?.monitor.store.get(topologyId)?.name ?? topologyId,
     topologyId,
   }));
-  const picked = await pickUnlessSingle(items, { placeHolder: localize(prompt) });
+  const picked = await pickerFor(args)(items, { placeHolder: localize(prompt) });
   return picked.topologyId;
 }
 
-/**
- * Detects a click on a row that has left the tree since its menu was opened: VS Code then passes undefined in place of the row and the
- * selected rows, whereas the Command Palette passes no arguments. Asking the user to pick a row just after they clicked
- * on one would be confusing.
- * @throws Failure
- */
-function assertRowExists(args: readonly unknown[]): void {
-  if (args.length > 1 && args[0] === undefined)
-    throw new Failure(text('This item has just changed. Run the command again.'));
-}
+/** The only candidate is taken without asking, unless the user has clicked a row that may have been another. */
+export const pickerFor = (args: readonly unknown[]): typeof quickPick =>
+  isRowMissing(args) ? quickPick : pickUnlessSingle;

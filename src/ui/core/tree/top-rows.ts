@@ -13,9 +13,11 @@ import type {
 import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { addressMonitorOf } from '../../../diagnosis/watch/address-monitor';
 import { totalBackupBytes, totalBackupKeys } from '../../../topologies/backup/backup-layout';
+import { shortBackupName } from '../../../topologies/backup/short-backup-name';
 import { describeBackupOrigin } from '../../../topologies/backup/single-shard-backup';
 import type { CommandId } from '../../command-ids';
 import { failureSentence, localize, t } from '../localize';
+import { rowsInCommandArgs } from './selection';
 import {
   escapeMarkdown,
   groupRow,
@@ -67,7 +69,6 @@ function namespaceRow(
       context: 'namespace dismissible',
       spoken: [name, t('Kubernetes namespace'), description].join(', '),
       open: true,
-      container: true,
     },
     children: listError ? childRows.map(withUnknownState) : childRows,
   };
@@ -118,10 +119,11 @@ function topologyRows(sessions: EngineSessions, session: MonitoringSession): rea
 }
 
 /** Without its engine, a row keeps its place and says nothing about health, like its card in the dashboard. */
-function withUnknownState({ id, appearance: view, children }: TreeRow): TreeRow {
+function withUnknownState(row: TreeRow): TreeRow {
+  const { appearance: view, children } = row;
   const description = t('unknown');
   return {
-    id,
+    ...row,
     appearance: {
       ...view,
       ...(view.level && { level: 'off' }),
@@ -162,7 +164,6 @@ function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
       context: ['engine', ...(requestedEngine === undefined ? [] : ['hideable'])].join(' '),
       spoken: [label, ...(level ? [healthLevelLabel(level)] : []), description].join(', '),
       open: true,
-      container: true,
     },
     children: [...topologies, ...(isDuplicate ? [] : backupGroupRows(id, store.backups))],
   };
@@ -219,7 +220,7 @@ function backupRow(sessionId: string, backup: Backup): TreeRow {
     timeStyle: 'medium',
   });
   return leafRow(backupRowId(sessionId, backup.id), {
-    label: backup.name,
+    label: shortBackupName(backup),
     description,
     icon: 'database',
     tooltip: () =>
@@ -237,10 +238,6 @@ function backupRow(sessionId: string, backup: Backup): TreeRow {
 
 export const backupRowId = (sessionId: string, backupId: string): string => `${sessionId}#saved/${backupId}`;
 
-/** The backups that a command was invoked on: all selected rows, or the clicked one. */
-export function backupIdsInCommandArgs(args: readonly unknown[]): readonly string[] {
-  const [clickedRow, selectedRows] = args;
-  const rows: readonly unknown[] =
-    Array.isArray(selectedRows) && selectedRows.length > 0 ? selectedRows : [clickedRow];
-  return rows.flatMap((row) => (typeof row === 'string' ? (/#saved\/(.+)$/.exec(row)?.[1] ?? []) : []));
-}
+/** The backups among {@link rowsInCommandArgs}. */
+export const backupIdsInCommandArgs = (args: readonly unknown[]): readonly string[] =>
+  rowsInCommandArgs(args).flatMap((row) => /#saved\/(.+)$/.exec(row)?.[1] ?? []);

@@ -8,22 +8,18 @@ import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { shortId } from '../../../core/model/format';
 import {
   describeNode,
-  describeNodeInRow,
+  describeRoleInRow,
   describeShapeAndRoleCounts,
   describeTopologyInRow,
+  describeUnusualNodeState,
 } from '../../../core/model/health/describe';
 import { explainNodeSymptomByOperations } from '../../../core/model/health/explained';
-import { nodeHealth } from '../../../core/model/health/node-health';
+import { awaitsFirstPollResults, isNotResponding, nodeHealth } from '../../../core/model/health/node-health';
 import { reportsMasterDown } from '../../../core/model/health/outage';
-import {
-  orphanShardKey,
-  type ReplicaChain,
-  replicaChains,
-  structureToDisplay,
-} from '../../../core/model/health/replica-chains';
 import {
   displayStateOf,
   isMissingMasterExpected,
+  isWarningOrError,
   nodeHealthToDisplay,
   outageToDisplay,
 } from '../../../core/model/health/shown-state';
@@ -40,12 +36,15 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
-import { joinTexts, type Text, text } from '../../../core/model/text';
+import { type Text, text } from '../../../core/model/text';
 import {
+  byShardAndIndex,
   nodeAddressOf,
   observedRole,
   requiresClientCertificates,
   type Shard,
+  shardNodesOf,
+  topologyStructure,
   usesTls,
 } from '../../../core/model/topology';
 import { currentStepIndex } from '../../../learn/goals/exercise-steps';
@@ -85,30 +84,32 @@ interface TreeRowAppearance {
   readonly context: string;
   /** The label for screen readers. */
   readonly spoken: string;
-  readonly open: boolean;
+  /** Starts expanded. It is expandable even while it is empty, because VS Code expands a row only when it first sees it. */
+  readonly open?: true;
   /** The icon of a group, an eye by default; or what replaces the spinner of a pending row. */
   readonly icon?: string;
-  /** Shown as expandable even while there are no rows below it. */
-  readonly container?: true;
+  /** Replaces the check mark of a healthy row. */
+  readonly healthyIcon?: string;
   /** The command that a click runs on the row, which then expands only by its arrow, a double click or the keyboard. */
   readonly click?: { readonly command: CommandId; readonly title: string; readonly options?: object };
 }
 
 /**
- * A row and the rows below it. Its id contains no state, so a change of state keeps the row selected and expanded. (A
- * row that gets its first children is the exception: the tree gives it a new item, so that it opens.) Commands receive
- * the id: for topologies and nodes it is their own.
+ * A row and the rows below it. Its id contains no state, so a change of state keeps the row selected and expanded.
+ * Commands receive the id: for topologies and nodes it is their own.
  */
 export interface TreeRow {
   readonly id: string;
   readonly appearance: TreeRowAppearance;
   readonly children: readonly TreeRow[];
+  /** Whether the rows below it are to keep this order. */
+  readonly isOrderSettled?: boolean;
 }
 
 /** A row that never has others below it. */
-export const leafRow = (id: string, view: Omit<TreeRowAppearance, 'open'>): TreeRow => ({
+export const leafRow = (id: string, appearance: TreeRowAppearance): TreeRow => ({
   id,
-  appearance: { ...view, open: false },
+  appearance,
   children: [],
 });
 
@@ -118,38 +119,6 @@ function withFindings(tooltip: string, findings: readonly Finding[]): string {
     ({ causedBy, what }) => `${causedBy === undefined ? '' : '  '}- ${escapeMarkdown(localize(what))}`,
   );
   return items.length === 0 ? tooltip : `${tooltip}\n\n${items.join('\n')}`;
-}
-
-/** Adds the findings of nodes to their rows: to icon, description, tooltip and screen reader label. */
-function decorateWithFindings(row: TreeRow, findings: readonly Finding[]): TreeRow {
-  if (findings.length === 0) return row;
-  const rowFindings = findings.filter((f) => f.nodes.includes(row.id));
-  const children = row.children.map((child) => decorateWithFindings(child, findings));
-  if (rowFindings.length === 0) return { ...row, children };
-  const messages = rowFindings.map((f) => localize(f.what));
-  const relatedFindings = findings.filter((f) =>
-    rowFindings.some(
-      (rowFinding) => rowFinding === f || rowFinding.causedBy === f.id || rowFinding.id === f.causedBy,
-    ),
-  );
-  const briefFindingText = rowFindings.find((f) => f.messageWithoutNodes)?.messageWithoutNodes;
-  const { appearance: view } = row;
-  const baseLevel = view.level ?? 'ok';
-  const level = nodeLevelWithFindings(row.id, baseLevel, rowFindings);
-  return {
-    ...row,
-    appearance: {
-      ...view,
-      level,
-      description: briefFindingText ? localize(briefFindingText) : view.description,
-      tooltip: () => withFindings(view.tooltip?.() ?? '', relatedFindings),
-      spoken: [
-        view.spoken.replace(`, ${healthLevelLabel(baseLevel)},`, `, ${healthLevelLabel(level)},`),
-        ...messages,
-      ].join(', '),
-    },
-    children,
-  };
 }
 
 const HEALTH_LEVEL_LABELS: Readonly<Record<HealthLevel, Text>> = {
@@ -190,45 +159,69 @@ const inspectNodeClickCommand = (): TreeRowAppearance['click'] => ({
   options: { preserveFocus: true },
 });
 
-/** The row of a node; `displayRole` is the first word of its context value. */
+const ROLE_ICONS: Readonly<Record<DisplayRole, string>> = {
+  master: 'star-full',
+  replica: 'copy',
+  sentinel: 'eye',
+};
+
+/** The row of a node, with its findings. A sentinel has no shard. */
 function nodeRow(
-  displayRole: DisplayRole,
   node: NodeSnapshot,
+  shard: Shard | undefined,
   topology: TopologySnapshot,
-  children: readonly TreeRow[] = [],
+  findings: readonly Finding[],
 ): TreeRow {
+  const role = !shard ? 'sentinel' : node === shard.master ? 'master' : 'replica';
+  const ownFindings = findings.filter(({ nodes }) => nodes.includes(node.id));
+  const relatedFindings = findings.filter((f) =>
+    ownFindings.some((own) => own === f || own.causedBy === f.id || own.id === f.causedBy),
+  );
   const explanation = explainNodeSymptomByOperations(node, topology);
-  // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
-  const fullDescription = localize(explanation ?? describeNode(node, topology, { withLag: false }));
-  const cutOffLabel = isOnCutOffSide(node, observedPartitionOf(topology)) ? text('cut off') : undefined;
-  const shortDescription =
-    explanation ?? joinTexts([describeNodeInRow(node) ?? [], cutOffLabel ?? []].flat(), ' · ');
-  const capabilities = nodeCapabilities(displayRole, node, topology);
-  const { level } = nodeHealthToDisplay(node, topology);
-  return {
-    id: node.id,
-    appearance: {
-      label: shortNodeName(node, topology),
-      // Side bars are narrow; the full text is in the tooltip.
-      description: shortDescription && localize(shortDescription),
-      level,
-      ...(!explanation && exerciseIcon(level, topology)),
-      ...(isNotQueried(node) && { icon: 'question' }),
-      tooltip: () => nodeTooltip(node, topology),
-      context: capabilities.join(' '),
-      spoken: [
-        node.name,
-        isNotQueried(node)
-          ? t('unknown')
-          : healthLevelLabel(explanation ? level : nodeHealth(node, topology).level),
-        fullDescription,
-      ].join(', '),
-      open: true,
-      ...(capabilities.includes('inspectable') && { click: inspectNodeClickCommand() }),
-    },
-    children,
-  };
+  const takeover = node.id === outageToDisplay(topology)?.successor?.id ? text('taking over') : undefined;
+  const briefFinding = ownFindings.find((f) => f.messageWithoutNodes)?.messageWithoutNodes;
+  const isMasterMissing = shard && !takeover && lacksMaster(shard, topology);
+  const level = nodeLevelWithFindings(node.id, nodeHealthToDisplay(node, topology).level, ownFindings);
+  const capabilities = nodeCapabilities(role, node, topology);
+  // Side bars are narrow; the full text is in the tooltip.
+  const descriptionParts = [
+    describeRoleInRow(node, topology),
+    takeover ?? briefFinding ?? explanation ?? describeUnusualNodeState(node),
+    isOnCutOffSide(node, observedPartitionOf(topology)) && text('cut off'),
+    isMasterMissing && text('no master'),
+  ];
+  const spokenParts = [
+    isNotQueried(node) ? text('unknown') : HEALTH_LEVEL_LABELS[level],
+    // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
+    explanation ?? describeNode(node, topology, { withLag: false }),
+    takeover,
+    isMasterMissing && text('no master'),
+    ...ownFindings.map(({ what }) => what),
+  ];
+  return leafRow(node.id, {
+    label: shortNodeName(node, topology),
+    description: joinDistinct(descriptionParts, ' · '),
+    level,
+    healthyIcon: ROLE_ICONS[role],
+    ...(!explanation && exerciseIcon(level, topology)),
+    ...(isNotQueried(node) && { icon: 'question' }),
+    tooltip: () => withFindings(nodeTooltip(node, topology), relatedFindings),
+    context: capabilities.join(' '),
+    spoken: `${node.name}, ${joinDistinct(spokenParts, ', ')}`,
+    ...(capabilities.includes('inspectable') && { click: inspectNodeClickCommand() }),
+  });
 }
+
+const joinDistinct = (parts: readonly (Text | false | undefined)[], separator: string): string =>
+  [...new Set(parts.flatMap((part) => (part ? localize(part) : [])))].join(separator);
+
+/** Whether a shard should have a master that responds, and is known to have none. */
+const lacksMaster = (shard: Shard, topology: TopologySnapshot): boolean =>
+  !shard.master &&
+  !shard.replicas.every(isNotQueried) &&
+  !awaitsFirstPollResults({ ...topology, nodes: shard.replicas }) &&
+  !areAllNodesStopped(topology) &&
+  !isMissingMasterExpected(shard, topology);
 
 /** More ranges of slots would make a tooltip taller than a small window. */
 const MAX_TOOLTIP_SLOT_RANGES = 40;
@@ -269,13 +262,6 @@ function describeUnknownRole(
   return container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 
-/** The replicas of a shard, and its data nodes whose role is unknown. */
-function replicaRows(shard: Shard, topology: TopologySnapshot): TreeRow[] {
-  const toRow = ({ node, subReplicas }: ReplicaChain): TreeRow =>
-    nodeRow('replica', node, topology, subReplicas.map(toRow));
-  return replicaChains(shard, topology).map(toRow);
-}
-
 const ROLE_LABELS: Readonly<Record<IntendedRole, Text>> = {
   master: text('master'),
   replica: text('replica'),
@@ -308,71 +294,42 @@ export const groupRow = (
   children: readonly TreeRow[],
 ): TreeRow => ({
   id,
-  appearance: { ...view, spoken: `${view.label}, ${view.description}`, open: false },
+  appearance: { ...view, spoken: `${view.label}, ${view.description}` },
   children,
 });
 
-function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): TreeRow {
+function sentinelsRow(
+  sentinels: readonly NodeSnapshot[],
+  topology: TopologySnapshot,
+  findings: readonly Finding[],
+): TreeRow {
   const view = {
     label: t('sentinels'),
     description: describeSentinelAgreement(sentinels, topology),
     context: 'sentinels',
   };
-  const rows = sentinels.map((node) => nodeRow('sentinel', node, topology));
+  const rows = sentinels.map((node) => nodeRow(node, undefined, topology, findings));
   return groupRow(`${topology.id}#sentinels`, view, rows);
-}
-
-/** Whether none of the shard's nodes has been queried, so that one of them may well be a master that responds. */
-const isShardUnknown = ({ master, replicas }: Shard): boolean =>
-  !master && replicas.every((node) => isNotQueried(node) || node.pollResult.kind === 'pending');
-
-/** A master with its replicas below it, or a shard's nodes if none of them responds as master. */
-function shardRow(shard: Shard, topology: TopologySnapshot): TreeRow {
-  const replicas = replicaRows(shard, topology);
-  if (shard.master) return nodeRow('master', shard.master, topology, replicas);
-  const successor = outageToDisplay(topology)?.successor;
-  const label = topology.shape === 'cluster' ? t('Shard without a master') : t('No master is responding');
-  // If all nodes are stopped, no response is expected, and the rows below say so.
-  const areAllStopped = shard.replicas.every((node) => nodeHealthToDisplay(node, topology).level === 'off');
-  return {
-    id: `${topology.id}#${shard.key}`,
-    appearance: {
-      label,
-      level: areAllStopped ? 'off' : 'error',
-      context: 'masterless',
-      spoken: label,
-      open: true,
-    },
-    children: replicas.map((row) => (row.id === successor?.id ? markAsTakingOver(row) : row)),
-  };
-}
-
-function markAsTakingOver(row: TreeRow): TreeRow {
-  const description = t('taking over');
-  return {
-    ...row,
-    appearance: { ...row.appearance, description, spoken: `${row.appearance.spoken}, ${description}` },
-  };
 }
 
 /** A topology with everything in it, including its findings. */
 export function topologyRow(topology: TopologySnapshot, allFindings: readonly Finding[] = []): TreeRow {
-  const state = displayStateOf(topology, allFindings);
-  const { findings, operationTitle } = state;
-  const { level, sentence } = state.health;
+  const { health, findings, operationTitle } = displayStateOf(topology, allFindings);
+  const { level, sentence } = health;
   const shapeDescription = localize(describeShapeAndRoleCounts(topology));
   const healthSentence = localize(sentence);
   const capabilities = editorCapabilities(topology);
   const { temporaryState: temporary } = topology;
   const temporaryLabels = temporary ? [localize(temporaryTopologyLabel(temporary))] : [];
+  const state = localize(describeTopologyInRow(topology, level, findings, operationTitle));
+  // While a node is down, the sentence changes with each step of a failover. The rows of the nodes say these steps.
+  const spokenState =
+    isWarningOrError(level) && topology.nodes.some(isNotResponding) ? state : healthSentence;
   return {
     id: topology.id,
     appearance: {
       label: topology.name,
-      description: [
-        ...temporaryLabels,
-        localize(describeTopologyInRow(topology, level, findings, operationTitle)),
-      ].join(' · '),
+      description: [...temporaryLabels, state].join(' · '),
       level,
       ...(!operationTitle && exerciseIcon(level, topology)),
       tooltip: () => withFindings(topologyTooltip(topology, healthSentence, shapeDescription), findings),
@@ -389,13 +346,13 @@ export function topologyRow(topology: TopologySnapshot, allFindings: readonly Fi
         ...temporaryLabels,
         shapeDescription,
         healthLevelLabel(level),
-        healthSentence,
+        spokenState,
       ].join(', '),
       open: true,
-      container: true,
       click: { command: 'redisTopologyLab.openDashboard', title: t('Open Dashboard') },
     },
-    children: topologyChildRows(topology).map((row) => decorateWithFindings(row, findings)),
+    children: topology.state === 'creating' ? [] : topologyChildRows(topology, findings),
+    isOrderSettled: !awaitsFirstPollResults(topology),
   };
 }
 
@@ -413,28 +370,15 @@ function topologyTooltip(topology: TopologySnapshot, health: string, shape: stri
   ]);
 }
 
-/** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
-function topologyChildRows(topology: TopologySnapshot): readonly TreeRow[] {
-  const pendingNodes = topology.nodes.filter((node) => node.pollResult.kind === 'pending');
-  const runningNodes = topology.nodes.filter((node) =>
-    node.container ? node.container.state === 'running' : !isNotQueried(node),
-  );
-  if (
-    topology.state === 'creating' ||
-    (pendingNodes.length > 0 && pendingNodes.length >= runningNodes.length)
-  )
-    return [];
-  const { shards, sentinels } = structureToDisplay(topology);
+/** The data nodes are in the order of their creation, shard by shard, whatever their roles are now. */
+function topologyChildRows(topology: TopologySnapshot, findings: readonly Finding[]): readonly TreeRow[] {
+  const { shards, sentinels } = topologyStructure(topology);
   return [
-    ...shards.flatMap((shard) =>
-      isShardUnknown(shard) ||
-      areAllNodesStopped(topology) ||
-      shard.key === orphanShardKey(topology) ||
-      (!shard.master && isMissingMasterExpected(shard, topology))
-        ? replicaRows(shard, topology)
-        : shardRow(shard, topology),
-    ),
-    ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology)] : []),
+    ...shards
+      .flatMap((shard) => shardNodesOf(shard).map((node) => ({ node, shard })))
+      .sort((a, b) => byShardAndIndex(a.node, b.node))
+      .map(({ node, shard }) => nodeRow(node, shard, topology, findings)),
+    ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology, findings)] : []),
     ...(topology.joiningNodes ?? []).map((node) => joiningNodeRow(node, topology)),
   ];
 }

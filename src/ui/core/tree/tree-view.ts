@@ -7,8 +7,6 @@ import type { EngineSessions } from '../../../core/sessions/engine-sessions';
 import { t } from '../localize';
 import { setSelectedRowId } from './selection';
 import { TopologyTreeProvider } from './topology-tree';
-import { rowIdOfElement } from './tree-row-reloader';
-import { TreeStateRestorer } from './tree-state-restorer';
 
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
 export class TopologyTreeView implements Disposable {
@@ -16,7 +14,7 @@ export class TopologyTreeView implements Disposable {
   readonly #view: TreeView<string>;
   readonly #disposables: Disposable;
   readonly #selectEmitter = new EventEmitter<string>();
-  /** Fires with a row that was selected, but not when it gets back a selection that VS Code has lost. */
+  /** Fires with the row that was added to the selection, or with the last one that remains. */
   readonly onDidSelect = this.#selectEmitter.event;
   #lastSelection: readonly string[] = [];
 
@@ -24,7 +22,7 @@ export class TopologyTreeView implements Disposable {
     private readonly sessions: EngineSessions,
     private readonly log: Log,
   ) {
-    this.dataProvider = new TopologyTreeProvider(sessions, (element) => this.#view.reveal(element));
+    this.dataProvider = new TopologyTreeProvider(sessions);
     this.#view = window.createTreeView(TREE_VIEW_ID, {
       treeDataProvider: this.dataProvider,
       showCollapseAll: true,
@@ -34,10 +32,7 @@ export class TopologyTreeView implements Disposable {
       this.#view,
       this.dataProvider,
       this.#selectEmitter,
-      new TreeStateRestorer(this.#view, this.dataProvider.onDidRecreateOrMoveRows, log),
-      this.#view.onDidChangeSelection(({ selection }) =>
-        this.#onSelectionChanged(selection.map(rowIdOfElement)),
-      ),
+      this.#view.onDidChangeSelection(({ selection }) => this.#onSelectionChanged(selection)),
       this.#view.onDidChangeVisibility(({ visible }) => this.#onVisibilityChanged(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#updateTitle()) },
       sessions.attachToAll(({ monitor }) => {
@@ -50,7 +45,7 @@ export class TopologyTreeView implements Disposable {
 
   /** The selected rows, except those that VS Code is reloading. */
   get selection(): readonly string[] {
-    return this.#view.selection.map(rowIdOfElement);
+    return this.#view.selection;
   }
 
   /** Selects a row if the view is visible; never opens the view or takes the focus. */

@@ -67,5 +67,5 @@ test('the tree and the health quote an unknown fatal line as text, and count its
   expect(render(describeTopologyInRow(replication(), 'error', found))).toBe('1 finding');
   const row = topologyRow(topology, found);
   expect(row.appearance.tooltip?.()).toContain('- n0 exited\\: \\[sealed\\]\n  - No master is responding');
-  expect(row.children[0]?.children[0]?.appearance.description).toBe('exited: [sealed]');
+  expect(row.children[0]?.appearance.description).toBe('exited: [sealed] · no master');
 });

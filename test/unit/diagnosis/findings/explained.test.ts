@@ -127,8 +127,6 @@ test('a topology’s row stops saying that there is no master with the first ans
     changed(away, { n1: answering(master(100, [[2, 100]])), n2: answering(replica(1)) }).nodes,
   );
   const [row] = store.topologies.map((one) => topologyRow(one, diagnostics.findingsOf('t')));
-  expect(row?.appearance).toMatchObject({
-    level: 'warning',
-    spoken: expect.stringContaining('n1 is master'),
-  });
+  expect(row?.appearance.level).toBe('warning');
+  expect(row?.appearance.tooltip?.()).toContain('n1 is master');
 });

@@ -57,9 +57,8 @@ const flagged = (flags: Record<string, string>): TopologySnapshot =>
 test('no replica is taking over if all are down, and the stopped nodes are the ones in error', () => {
   const topology = changed(flagged({ a: 'fail', b: 'fail' }), { n0: stopped, n1: stopped });
   expect(headline(topology)).toEqual(['n0 and its replica are both down', 'Start n0', 'slots not served']);
-  const [lost, living] = topologyRow(topology, findingsOf(topology)).children;
-  expect(lost?.children.map(({ appearance: view }) => view.level)).toEqual(['error', 'error']);
-  expect(living?.appearance.level).toBe('warning');
+  const rows = topologyRow(topology, findingsOf(topology)).children;
+  expect(rows.slice(0, 3).map(({ appearance }) => appearance.level)).toEqual(['error', 'error', 'warning']);
 });
 
 test('a cluster replica is taking over only if it may', () => {

@@ -10,3 +10,9 @@ test('a command applies to all selected backup rows, or else the one it was invo
   for (const args of [[], ['some-topology'], ['engine:tcp://far:2376#saved'], [{}]])
     expect(backupIdsInCommandArgs(args)).toEqual([]);
 });
+
+test('the clicked backup comes first, and the selection does not stand in for a row that is missing', () => {
+  expect(backupIdsInCommandArgs([b, [a, b]])).toEqual(['b', 'a']);
+  expect(backupIdsInCommandArgs([undefined, [a, b]])).toEqual([]);
+  expect(backupIdsInCommandArgs([a, [a, undefined]])).toEqual([]);
+});

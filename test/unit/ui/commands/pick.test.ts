@@ -1,9 +1,10 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { TopologyStore } from '../../../../src/core/monitor/store';
 import { type EngineSession, EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { createCommandContext } from '../../../../src/ui/core/command-context';
 import { pickNodes, pickTopology } from '../../../../src/ui/core/dialogs/pick';
+import * as dialogs from '../../../../src/ui/core/dialogs/quick-pick';
 import { setSelectedRowId } from '../../../../src/ui/core/tree/selection';
 import { choices, offered } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
@@ -104,3 +105,35 @@ test('the only candidate is taken without asking, unless it would be stopped or 
   await pickTopology(context, [], text('Which?'), 'verifiable');
   expect(offered).toEqual([['gamma'], ['gamma']]);
 });
+
+test('of several selected nodes, the clicked one comes first, where a command for one node takes it', async () => {
+  const { chosenNodes } = await pickNodes(
+    context,
+    ['beta#n1', ['alpha#n0', 'beta#n1']],
+    text('Which?'),
+    'logs',
+  );
+  expect(chosenNodes.map(({ node }) => node.id)).toEqual(['beta#n1', 'alpha#n0']);
+});
+
+test('a command that gets no row from the tree asks, even if there is only one candidate', async () => {
+  const alpha = replication('alpha');
+  engines.get('current')?.setTopologies([{ ...alpha, nodes: alpha.nodes.slice(0, 1) }]);
+  engines.get('other')?.setTopologies([]);
+  const noRow = [undefined, undefined];
+  choices.push('alpha', 'alpha-n0', 'alpha-n0');
+  await pickTopology(context, noRow, text('Which?'), 'verifiable');
+  await pickNodes(context, noRow, text('Which?'), 'stoppable');
+  await pickNodes(context, noRow, text('Which?'), 'logs');
+  expect(offered.map((labels) => labels.at(-1))).toEqual(['alpha', 'alpha-n0', 'alpha-n0']);
+});
+
+test.each([[[undefined, ['alpha#n0', undefined]]], [['alpha#n0', ['alpha#n0', undefined]]]])(
+  'if one of several selected rows is missing, the user ticks the nodes: %j',
+  async (args) => {
+    const ask = vi.spyOn(dialogs, 'quickPickMany').mockImplementation(async (items) => items.slice(-2));
+    onTestFinished(() => ask.mockRestore());
+    const { chosenNodes } = await pickNodes(context, args, text('Which?'), 'stoppable');
+    expect(chosenNodes.map(({ node }) => node.name)).toEqual(['gamma-n0', 'gamma-n1']);
+  },
+);

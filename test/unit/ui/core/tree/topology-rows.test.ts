@@ -43,9 +43,9 @@ test('a topology that is left for reuse says so first, and what happens to its d
   expect(view.tooltip?.()).toContain('The next run may delete this topology’s data');
 });
 
-test('a master’s row counts its slots, and its tooltip has their ranges', () => {
+test('a master’s row and its tooltip have its slots', () => {
   const [first] = topologyRow(cluster()).children;
-  expect(first?.appearance.description).toBe('master · 5,461 slots');
+  expect(first?.appearance.description).toBe('master · 0–5460');
   expect(first?.appearance.tooltip?.()).toContain('| Slots | 0–5460 |');
 });
 
@@ -69,50 +69,85 @@ test.each<[string, TopologySnapshot]>([
   expect(view.description).toBe(words);
 });
 
-test('the replica that takes over says so', () => {
-  const [shard] = topologyRow(failingOver()).children;
-  expect(shard?.children.map(({ appearance: view }) => view.description)).toEqual([
-    'stopped',
-    'taking over',
-    'replica',
+const descriptions = (snapshot: TopologySnapshot): (string | undefined)[] =>
+  topologyRow(snapshot).children.map(({ appearance }) => appearance.description);
+
+test('the replica that takes over says so, and the others that they have no master', () => {
+  expect(descriptions(failingOver()).slice(0, 3)).toEqual([
+    'stopped · no master',
+    'replica of n0 · taking over',
+    'replica of n0 · no master',
   ]);
-  expect(shard?.children[1]?.appearance.spoken).toContain('taking over');
+  expect(topologyRow(failingOver()).children[1]?.appearance.spoken).toContain('taking over');
+});
+
+test('in a cluster, only the shard that has lost its master says so', () => {
+  const saysSo = descriptions(changed(cluster(), { n2: stopped })).map((one) => one?.includes('no master'));
+  expect(saysSo).toEqual([false, false, true, true, false, false]);
 });
 
 const outline = ({ children }: TreeRow): string[] =>
   children.flatMap((row) => [row.appearance.label, ...outline(row).map((line) => `-${line}`)]);
 
+const pending = { kind: 'pending' } as const;
+
 test.each<[string, NodeSnapshot[], string[]]>([
+  ['before the first reply', [0, 1, 2].map((n) => observed(n, pending)), ['', '', '']],
   [
-    'a chain',
-    [observed(0, master()), observed(1, replica(0)), observed(2, replica(1))],
-    ['n0', '-n1', '--n2'],
+    'after a failover',
+    [observed(0, replica(2)), observed(1, replica(2)), observed(2, master())],
+    ['replica of n2', 'replica of n2', 'master'],
   ],
   [
-    'a chain through a stopped replica',
+    'with two masters',
+    [observed(0, master()), observed(1, replica(2)), observed(2, master(100, [[1, 100]]))],
+    ['master', 'replica of n2', 'master'],
+  ],
+  [
+    'in a chain through a stopped replica',
     [observed(0, master()), observed(1, replica(2, 'down')), observed(2, silent, away)],
-    ['n0', '-n2', '--n1'],
+    ['master', 'replica of n2 · disconnected', 'stopped'],
   ],
   [
-    'a loop',
-    [observed(0, replica(1, 'down')), observed(1, replica(0, 'down')), observed(2, replica(1, 'down'))],
-    ['No master is responding', '-n0', '-n1', '--n2'],
+    'in a loop',
+    [observed(0, replica(1)), observed(1, replica(0)), observed(2, replica(1))],
+    ['replica of n1 · no master', 'replica of n0 · no master', 'replica of n1 · no master'],
   ],
-  ['a stopped topology', [observed(0, silent, away), observed(1, silent, away)], ['n0', 'n1']],
-])('a replica is beneath the node that it replicates: %s', (_, nodes, rows) => {
-  expect(outline(topologyRow(topology('replication', nodes)))).toEqual(rows);
+  [
+    'when all are stopped',
+    [0, 1, 2].map((n) => observed(n, silent, away)),
+    ['stopped', 'stopped', 'stopped'],
+  ],
+])('the nodes are leaves in the same order, and say whom they follow: %s', (_, nodes, expected) => {
+  const snapshot = topology('replication', nodes);
+  expect(outline(topologyRow(snapshot))).toEqual(['n0', 'n1', 'n2']);
+  expect(descriptions(snapshot)).toEqual(expected);
+});
+
+test('a cluster is listed shard by shard, whichever node was created first', () => {
+  const nodes = cluster().nodes.map((node, i) => ({ ...node, index: (i % 2) * 3 + Math.floor(i / 2) }));
+  const snapshot = changed(topology('cluster', nodes.toReversed()), { n0: stopped });
+  expect(outline(topologyRow(snapshot))).toEqual(['n0', 'n1', 'n2', 'n3', 'n4', 'n5']);
+});
+
+test('a master that is named after its topology and its port is called by its port', () => {
+  const nodes = replication().nodes.map((node) => ({ ...node, name: `t-${node.port}` }));
+  expect(descriptions(topology('replication', nodes))).toEqual([
+    'master',
+    'replica of 6379',
+    'replica of 6379',
+  ]);
 });
 
 test('in an exercise, replicas of each other do not look like healthy replicas of the master', () => {
   const nodes = [observed(0, master()), observed(1, replica(2)), observed(2, replica(1))];
-  const [head, ...apart] = topologyRow(
+  const [, ...inLoop] = topologyRow(
     withExerciseManualMode({
       ...topology('replication', nodes),
       exercise: { shape: 'replication', done: 1 },
     }),
   ).children;
-  expect(head?.children).toEqual([]);
-  expect(apart.map(({ appearance: view }) => view.level)).toEqual(['warning', 'warning']);
+  expect(inLoop.map(({ appearance: view }) => view.level)).toEqual(['warning', 'warning']);
 });
 
 test('the nodes of a topology are counted in words', () => {

@@ -1,6 +1,14 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { NodeSnapshot, PollResult } from '../../../../../src/core/model/snapshot';
+import type { NodeSnapshot, PollResult, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { TopologyTreeProvider } from '../../../../../src/ui/core/tree/topology-tree';
+import {
+  answering,
+  changed,
+  cluster,
+  sentinelSays,
+  stopped,
+  watched,
+} from '../../../../fixtures/offline/broken';
 import { executed, registered } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 import { on, put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
@@ -8,7 +16,7 @@ import { on, put, sessionsWith } from '../../../../fixtures/offline/unreachable-
 test('a click opens a topology’s dashboard or inspects a node, without arguments that VS Code could forget', async () => {
   const sessions = sessionsWith();
   put(sessions.main, on('t1', 'c1'));
-  const tree = new TopologyTreeProvider(sessions, async () => {});
+  const tree = new TopologyTreeProvider(sessions);
   const clicks = ['t1', 't1/n0'].map((id) => tree.getTreeItem(id).command);
   expect(clicks.map((click) => click?.arguments)).toEqual([undefined, undefined]);
   executed.length = 0;
@@ -23,58 +31,90 @@ test('a click opens a topology’s dashboard or inspects a node, without argumen
   sessions.dispose();
 });
 
-test('a row gets a new id when it gets its first children, and only then', async () => {
-  const sessions = sessionsWith();
-  const tree = new TopologyTreeProvider(sessions, async () => {});
-  const head = observed(0, master());
-  const idAmong = async (...nodes: NodeSnapshot[]) => {
-    const updated = new Promise((resolve) => tree.onDidChangeTreeData(resolve));
-    put(sessions.main, topology('replication', nodes));
-    await updated;
-    return tree.getTreeItem(head.id).id;
-  };
-  const alone = await idAmong(head);
-  const parent = await idAmong(head, observed(1, replica(0)));
-  expect(parent).not.toBe(alone);
-  expect(await idAmong(head, observed(1, replica(0)), observed(2, replica(0)))).toBe(parent);
-  expect(await idAmong(head)).toBe(parent);
-  await idAmong();
-  expect([alone, parent]).not.toContain(await idAmong(head, observed(1, replica(0))));
-  tree.dispose();
-  sessions.dispose();
-});
-
-function watchedTree(...first: NodeSnapshot[]) {
+/** A tree of which VS Code has drawn all but the closed groups. */
+function treeOf(first: TopologySnapshot) {
   vi.useFakeTimers();
   const sessions = sessionsWith();
-  const show = (...nodes: NodeSnapshot[]) => put(sessions.main, topology('replication', nodes));
-  show(...first);
-  const tree = new TopologyTreeProvider(sessions, async () => {});
-  const sent: number[] = [];
-  const began = performance.now();
-  tree.onDidChangeTreeData(() => sent.push(performance.now() - began));
+  put(sessions.main, first);
+  const tree = new TopologyTreeProvider(sessions);
+  for (const id of ['t', ...tree.getChildren('t')]) tree.getTreeItem(id);
+  const sent: (string[] | undefined)[] = [];
+  tree.onDidChangeTreeData((ids) => sent.push(ids));
   onTestFinished(() => {
     tree.dispose();
     sessions.dispose();
     vi.useRealTimers();
   });
-  return { tree, sent, show };
+  const update = async (...topologies: TopologySnapshot[]) => {
+    put(sessions.main, ...topologies);
+    await vi.advanceTimersByTimeAsync(10);
+  };
+  return { tree, sent, update };
 }
 
-test('a change is sent at once, and the next only when VS Code would not hold it back', async () => {
-  const { sent, show } = watchedTree(observed(0, master()));
-  show(observed(0, master()), observed(1, replica(0)));
-  await vi.advanceTimersByTimeAsync(50);
-  show(observed(0, master()));
-  await vi.advanceTimersByTimeAsync(1000);
-  expect(sent).toEqual([10, 220]);
+function watchedTree(...first: NodeSnapshot[]) {
+  const { tree, sent, update } = treeOf(topology('replication', first));
+  return { tree, sent, show: (...nodes: NodeSnapshot[]) => update(topology('replication', nodes)) };
+}
+
+const inShard = (shard: number) => (node: NodeSnapshot) => ({ ...node, shard });
+
+test('every change is sent at once: the topology if its nodes come or go, and all if topologies do', async () => {
+  const nodes = [observed(0, master()), observed(1, replica(0))];
+  const { sent, update } = treeOf(topology('replication', nodes));
+  await update(topology('replication', [...nodes, observed(2, replica(0))]));
+  await update();
+  expect(sent).toEqual([['t'], undefined]);
 });
 
-test('a growing replication offset refreshes no row', async () => {
-  const at = (offset: number) => [observed(0, master(offset, [[1, 1]])), observed(1, replica(0))];
-  const { sent, show } = watchedTree(...at(1000));
-  show(...at(1500));
-  await vi.advanceTimersByTimeAsync(1000);
+test('while a node is down, the steps of the others do not send their topology', async () => {
+  const killed = stopped(observed(0, master()));
+  const promoted = observed(1, master());
+  const { sent, show } = watchedTree(killed, promoted, observed(2, replica(0, 'down')));
+  await show(killed, promoted, observed(2, replica(1)));
+  expect(sent).toEqual([['t/n2']]);
+});
+
+test('a sentinel in a closed group is not sent', async () => {
+  const failingOver = (failoverState: string) =>
+    changed(watched(), { n0: stopped, n3: answering(sentinelSays(3, { failoverState })) });
+  const { tree, sent, update } = treeOf(failingOver('select_slave'));
+  await update(failingOver('wait_promotion'));
+  expect(sent).toEqual([]);
+  tree.getTreeItem('t/n3');
+  await update(failingOver('select_slave'));
+  expect(sent).toEqual([['t/n3']]);
+});
+
+test('the nodes of a discovered cluster stay in place when its replies put one in another shard', async () => {
+  const discovered: TopologySnapshot = { ...cluster(), origin: 'discovered' };
+  const unasked = changed(discovered, { n1: (node) => inShard(3)(answering({ kind: 'pending' })(node)) });
+  const { tree, update } = treeOf(unasked);
+  const inOrder = discovered.nodes.map(({ id }) => id);
+  await update(discovered);
+  expect(tree.getChildren('t')).toEqual(inOrder);
+  await update(unasked);
+  await update(changed(discovered, { n0: (node) => inShard(3)(stopped(node)) }));
+  expect(tree.getChildren('t')).toEqual(inOrder);
+});
+
+test.each([
+  ['sentinel', watched()],
+  ['cluster', cluster()],
+])('traffic on a healthy %s topology sends nothing, even after every tooltip was shown', async (_, idle) => {
+  const { tree, sent, update } = treeOf(idle);
+  for (const id of ['t', ...tree.getChildren('t')]) tree.resolveTreeItem(tree.getTreeItem(id), id);
+  const nodes = idle.nodes.map((node): NodeSnapshot => {
+    const { pollResult } = node;
+    if (pollResult.kind !== 'data') return node;
+    const server = { ...pollResult.server, keyCount: 5000, opsPerSecond: 200, usedMemory: 9_000_000 };
+    const offset = pollResult.replication.role === 'master' ? 90_000 : 80_000;
+    return {
+      ...node,
+      pollResult: { ...pollResult, server, replication: { ...pollResult.replication, offset } },
+    };
+  });
+  await update({ ...idle, nodes });
   expect(sent).toEqual([]);
 });
 
@@ -86,12 +126,11 @@ test('the seconds that replicas have been without their master send no row', asy
   };
   const killed = observed(0, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
   const { sent, show } = watchedTree(killed, observed(1, downFor(0)), observed(2, downFor(0)));
-  show(killed, observed(1, downFor(7)), observed(2, downFor(8)));
-  await vi.advanceTimersByTimeAsync(1000);
+  await show(killed, observed(1, downFor(7)), observed(2, downFor(8)));
   expect(sent).toEqual([]);
 });
 
-test('a growing lag sends no row that has rows below it', async () => {
+test('a growing lag sends no row', async () => {
   const lagging = (offset: number): NodeSnapshot[] => {
     const answer = master(offset, [[1, 1]]);
     if (answer.kind !== 'data' || answer.replication.role !== 'master') throw new Error('no master');
@@ -104,12 +143,10 @@ test('a growing lag sends no row that has rows below it', async () => {
       observed(1, replica(0)),
     ];
   };
-  const { tree, show } = watchedTree(...lagging(1000));
-  const sent: unknown[] = [];
-  tree.onDidChangeTreeData((ids) => sent.push(ids));
-  show(...lagging(5_000_000));
-  await vi.advanceTimersByTimeAsync(1000);
-  expect(sent).toEqual([[observed(1, replica(0)).id]]);
+  const { tree, sent, show } = watchedTree(...lagging(1000));
+  await show(...lagging(5_000_000));
+  expect(sent).toEqual([]);
+  expect(tree.getTreeItem('t/n1').accessibilityInformation?.label).toMatch(/replica of n0 · lagging$/);
 });
 
 test('a tooltip is worked out on request, and only then is its row sent to renew it', async () => {
@@ -117,13 +154,17 @@ test('a tooltip is worked out on request, and only then is its row sent to renew
   const { tree, sent, show } = watchedTree(withImage('first'));
   const { id } = withImage('');
   expect(tree.getTreeItem(id).tooltip).toBeUndefined();
-  show(withImage('second'));
-  await vi.advanceTimersByTimeAsync(1000);
+  await show(withImage('second'));
   expect(sent).toEqual([]);
   expect(tree.resolveTreeItem(tree.getTreeItem(id), id).tooltip).toMatchObject({
     value: expect.stringContaining('second'),
   });
-  show(withImage('third'));
-  await vi.advanceTimersByTimeAsync(1000);
+  await show(withImage('third'));
   expect(sent).toHaveLength(1);
+});
+
+test('the icon of a healthy node is its role, and that of any other is its health', () => {
+  const { tree } = treeOf(changed(watched(), { n2: stopped }));
+  const icons = ['t/n0', 't/n1', 't/n2', 't/n3'].map((id) => tree.getTreeItem(id).iconPath);
+  expect(icons).toMatchObject(['star-full', 'copy', 'circle-outline', 'eye'].map((id) => ({ id })));
 });

@@ -1,32 +1,17 @@
 import { claimedSlotsOf } from './cluster-facts';
+import { type GuardedTopologyAction, lastingRefusalsOf } from './conditions';
+import { containerCapabilities } from './container-capabilities';
 import { openSlots } from './slots/slot-owners';
-import type { ContainerState, NodeSnapshot, TopologySnapshot } from './snapshot';
+import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
 import type { TopologyShape } from './spec';
 import { observedRole, refusesOurPassword, usesTls } from './topology';
 
-/** What the container's state allows. Becomes the tree's context value and the dashboard's buttons. */
-export type ContainerCapability =
-  'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';
-
-const CAPABILITIES_BY_STATE: Readonly<Record<ContainerState, readonly ContainerCapability[]>> = {
-  running: ['stoppable', 'pausable', 'reachable', 'logs'],
-  paused: ['unpausable', 'logs'],
-  restarting: ['stoppable', 'logs'],
-  created: ['startable', 'logs'],
-  exited: ['startable', 'logs'],
-  dead: [],
-  removing: [],
-};
-
-export function containerCapabilities({ pod, container }: NodeSnapshot): readonly ContainerCapability[] {
-  if (pod) return ['logs'];
-  return container ? CAPABILITIES_BY_STATE[container.state] : [];
-}
-
-/** Whether no node runs, and every node can be started. */
-export const areAllNodesStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): boolean =>
-  nodes.length > 0 && nodes.every((node) => containerCapabilities(node).includes('startable'));
+export {
+  areAllNodesStopped,
+  type ContainerCapability,
+  containerCapabilities,
+} from './container-capabilities';
 
 /** The nodes that starting a whole topology starts: those that are stopped, and those that have to be rebuilt. */
 export const startableNodes = ({ nodes, missingParts: missing }: TopologySnapshot): NodeSnapshot[] => [
@@ -72,6 +57,8 @@ export function nodeCapabilities(
   const canFailOver = role !== 'sentinel' && topology.state === 'complete' && hasContainer;
   const canDrainSlots = role === 'master' && canFailOver && claimedSlotsOf(node).length > 0;
   const discovered = discoveredCapabilities(node, topology);
+  const isRunning = containerCapabilities(node).includes('pausable');
+  const isMasterOfOurs = role === 'master' && canRemoveNodes(topology);
   const candidates = [
     // Nothing can be done to a node that has no container here.
     ...(hasContainer ? ['node'] : []),
@@ -79,40 +66,58 @@ export function nodeCapabilities(
     role,
     ...containerCapabilities(node),
     ...discovered,
-    ...(containerCapabilities(node).includes('pausable') && !discovered.includes('locked')
-      ? ['drillable']
-      : []),
+    ...(isRunning ? ['killable'] : []),
+    ...(isRunning && !discovered.includes('locked') ? ['drillable'] : []),
+    ...(topology.partition ? ['healable'] : []),
     ...(canPartition(node, topology) ? ['partitionable'] : []),
     ...(canFailOver ? ['switchable'] : []),
     ...(canDrainSlots ? ['drainable'] : []),
-    ...(role === 'master' && canRemoveNodes(topology) ? ['replicable'] : []),
+    ...(isMasterOfOurs ? ['replicable'] : []),
+    ...(isMasterOfOurs && topology.shape === 'cluster' ? ['shrinkable'] : []),
     ...(canRemoveNodes(topology) ? ['leavable'] : []),
   ];
-  return withoutCapabilitiesRefusedInPartition(candidates, topology);
+  return withoutRefused(candidates, topology);
 }
 
-/** The capabilities that conditions.ts refuses until a partition is healed. */
-const REFUSED_IN_PARTITION: ReadonlySet<string> = new Set([
-  'startable',
-  'stoppable',
-  'drillable',
-  'switchable',
-  'drainable',
-  'replicable',
-  'leavable',
-  'startableAll',
-  'stoppableAll',
-  'movable',
-  'announceable',
-  'shardable',
-  'watchable',
-  'unwatched',
-]);
+/** The action by which conditions.ts guards the commands of a capability. The others are possible in any state. */
+const ACTION_BY_CAPABILITY: Readonly<Partial<Record<string, GuardedTopologyAction>>> = {
+  startable: 'start',
+  startableAll: 'start',
+  stoppable: 'change',
+  stoppableAll: 'change',
+  announceable: 'change',
+  pausable: 'pause',
+  killable: 'kill',
+  partitionable: 'partition',
+  drillable: 'drill',
+  switchable: 'failOver',
+  drainable: 'moveSlots',
+  movable: 'moveSlots',
+  shardable: 'addNodes',
+  replicable: 'addNodes',
+  watchable: 'addNodes',
+  unwatched: 'addNodes',
+  leavable: 'removeNode',
+  shrinkable: 'removeNode',
+  changeable: 'apply',
+  diagnosable: 'repair',
+  checkable: 'verify',
+  sampleable: 'sendTraffic',
+  savable: 'backUp',
+  restorable: 'restore',
+  exportable: 'export',
+};
 
-const withoutCapabilitiesRefusedInPartition = <T extends string>(
+function withoutRefused<T extends string>(
   candidates: readonly T[],
-  { partition }: TopologySnapshot,
-): readonly T[] => (partition ? candidates.filter((one) => !REFUSED_IN_PARTITION.has(one)) : candidates);
+  topology: TopologySnapshot,
+): readonly T[] {
+  const refusedActions = lastingRefusalsOf(topology);
+  return candidates.filter((capability) => {
+    const action = ACTION_BY_CAPABILITY[capability];
+    return action === undefined || !refusedActions.has(action);
+  });
+}
 
 /** Whether a node can in principle be partitioned from the others. The rest is up to the plan. */
 export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
@@ -149,7 +154,25 @@ export const canRemoveNodes = ({ origin, state }: TopologySnapshot): boolean =>
 /** What a topology's state allows. Part of its row's context value. */
 export type TopologyCapability =
   | 'showable'
+  /** Its findings may be shown and repaired. */
+  | 'diagnosable'
+  /** It is complete, and a node runs. */
   | 'verifiable'
+  /** Verify may run, which it may not while an exercise hides the findings. */
+  | 'checkable'
+  | 'drillable'
+  /** It can take sample traffic. */
+  | 'sampleable'
+  /** Its data can be backed up. */
+  | 'savable'
+  /** A backup can be compared with it or restored into it, and files can be imported. */
+  | 'restorable'
+  /** It can be exported as a Compose project or a shell script. */
+  | 'exportable'
+  /** Its settings and version can be changed. */
+  | 'changeable'
+  /** A shard can be removed. */
+  | 'shrinkable'
   /** Its master can hand over to a replica. */
   | 'switchable'
   /** Its slots can be moved. */
@@ -178,18 +201,29 @@ export type TopologyCapability =
   | 'finishable'
   | 'removable';
 
+const CAPABILITIES_WHILE_RUNNING: readonly TopologyCapability[] = [
+  'verifiable',
+  'checkable',
+  'switchable',
+  'drillable',
+  'sampleable',
+  'savable',
+  'restorable',
+  'exportable',
+];
+
 /** What can be done to a topology now. While it is being created, only the creation's own Cancel button can stop it. */
 export function topologyCapabilities(topology: TopologySnapshot): readonly TopologyCapability[] {
   if (topology.state === 'creating') return ['showable'];
-  if (isReadOnly(topology)) return ['showable', 'addressed', 'dismissible'];
+  if (isReadOnly(topology)) return ['showable', 'diagnosable', 'addressed', 'dismissible'];
   const containerCapabilitySet = new Set(topology.nodes.flatMap(containerCapabilities));
-  const capabilities: TopologyCapability[] = ['showable'];
+  const capabilities: TopologyCapability[] = ['showable', 'diagnosable'];
   // Removing a discovered topology is up to whoever created it.
   if (topology.origin === 'created') capabilities.push('removable');
   else capabilities.push('joinable');
   if (topology.state === 'incomplete') capabilities.push('finishable');
   if (topology.state === 'complete' && containerCapabilitySet.has('reachable'))
-    capabilities.push('verifiable', 'switchable');
+    capabilities.push(...CAPABILITIES_WHILE_RUNNING);
   if (topology.origin === 'created' && topology.shape !== 'cluster' && capabilities.includes('verifiable'))
     capabilities.push('recordable');
   if (topology.spec && topology.spec.auth !== 'none') capabilities.push('secret');
@@ -207,10 +241,14 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (openSlots(topology).length > 0 && !topology.manualMode?.findingsObstacle)
     capabilities.push('unfinished');
   if (containerCapabilitySet.has('reachable')) capabilities.push(...additionCapabilities(topology));
+  if (canRemoveNodes(topology) && containerCapabilitySet.has('reachable')) {
+    capabilities.push('changeable');
+    if (topology.shape === 'cluster') capabilities.push('shrinkable');
+  }
   if (startableNodes(topology).length > 0) capabilities.push('startableAll');
   if (topology.partition ?? topology.unhealedPartition) capabilities.push('healable');
   if (containerCapabilitySet.has('stoppable')) capabilities.push('stoppableAll');
-  return withoutCapabilitiesRefusedInPartition(capabilities, topology);
+  return withoutRefused(capabilities, topology);
 }
 
 /** The context values for each {@link NodeAdditionKind}. */
@@ -225,4 +263,7 @@ const CAPABILITY_BY_ADDITION: Readonly<Record<NodeAdditionKind, AdditionCapabili
 
 /** The possible additions to a topology, as the context values that menus' `when` clauses match. */
 export const additionCapabilities = (topology: TopologySnapshot): readonly AdditionCapability[] =>
-  possibleNodeAdditions(topology).map((addition) => CAPABILITY_BY_ADDITION[addition]);
+  withoutRefused(
+    possibleNodeAdditions(topology).map((addition) => CAPABILITY_BY_ADDITION[addition]),
+    topology,
+  );

@@ -4,11 +4,11 @@
  * which are checked again under the lock.
  */
 
-import { areAllNodesStopped } from './capabilities';
+import { areAllNodesStopped } from './container-capabilities';
 import { Failure, type FailureRemedy } from './failure';
 import { describeMissingParts } from './health/describe-missing';
 import { isStoppedExitStatus } from './health/node-health';
-import { type ActionObstacle, awaitsManualSetup } from './manual-mode';
+import { type ActionObstacle, awaitsManualSetup, hidesFindings } from './manual-mode';
 import { isLoadingData } from './poll-results/poll-results';
 import { SLOT_COUNT } from './slot-ranges';
 import { openSlots } from './slots/slot-owners';
@@ -17,6 +17,7 @@ import { nodeCount } from './spec';
 import { joinTexts, type Text, text } from './text';
 import { observedRole, topologyStructure } from './topology';
 import { userActionTitle } from './user-actions';
+import { memoizeByObject } from './util/collections';
 
 /** What an entry point is about to do with a topology. */
 export type GuardedTopologyAction =
@@ -60,6 +61,8 @@ interface TopologyCondition {
   readonly actionsWithWarning?: readonly GuardedTopologyAction[];
   /** Set if a repair may leave this state as it is. Its result then says so, after the outcome. */
   readonly mayRemainAfterRepair?: true;
+  /** Whether menus still offer the refused actions, as in a state that ends by itself: entries must not come and go. */
+  readonly isIgnoredByMenus?: (topology: TopologySnapshot) => boolean;
 }
 
 const ACTIONS_NEEDING_SERVER: readonly GuardedTopologyAction[] = [
@@ -95,7 +98,12 @@ const ACTIONS_USING_DATA: readonly GuardedTopologyAction[] = [
   'export',
 ];
 
-const OPEN_SLOT_RESTRICTIONS: Pick<TopologyCondition, 'refusedActions' | 'actionsWithWarning'> = {
+const OPEN_SLOT_RESTRICTIONS: Pick<
+  TopologyCondition,
+  'refusedActions' | 'actionsWithWarning' | 'isIgnoredByMenus'
+> = {
+  // A running move opens and closes slots all the time, and a missing entry would give away an exercise's fault.
+  isIgnoredByMenus: (topology) => topology.runningOperations !== undefined || hidesFindings(topology),
   refusedActions: ['moveSlots', 'restore', 'partition'],
   actionsWithWarning: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
 };
@@ -272,12 +280,14 @@ const CONDITIONS: readonly TopologyCondition[] = [
     describe: (topology) => describeLoading(loadingMasters(topology)[0]),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
+    isIgnoredByMenus: () => true,
     refusedActions: ['moveSlots', 'backUp'],
   },
   {
     describe: ({ nodes }) => describeLoading(nodes.find(isLoadingData)),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
+    isIgnoredByMenus: () => true,
     refusedActions: ['export'],
   },
   {
@@ -315,15 +325,28 @@ const CONDITIONS: readonly TopologyCondition[] = [
   },
 ];
 
+/** An interrupted change may have stopped a node itself, and is continued by applying it again. */
+const continuesInterruptedChange = (
+  { unfinishedChange, nodes, partition }: TopologySnapshot,
+  action: GuardedTopologyAction,
+): boolean => action === 'apply' && Boolean(unfinishedChange) && nodes.length > 0 && !partition;
+
+/** The actions that are refused until the user does something about it, and that menus therefore do not offer. */
+export const lastingRefusalsOf = memoizeByObject(
+  (topology: TopologySnapshot): ReadonlySet<GuardedTopologyAction> =>
+    new Set(
+      CONDITIONS.flatMap(({ describe, refusedActions, isIgnoredByMenus }) =>
+        refusedActions && !isIgnoredByMenus?.(topology) && describe(topology) ? refusedActions : [],
+      ).filter((action) => !continuesInterruptedChange(topology, action)),
+    ),
+);
+
 function findFailureForAction(
   effect: 'refusedActions' | 'actionsWithWarning',
   topology: TopologySnapshot,
   action: GuardedTopologyAction,
 ): Failure | undefined {
-  // An interrupted change may have stopped a node itself, and is continued by applying it again.
-  const continuesInterruptedChange =
-    action === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
-  if (continuesInterruptedChange && !topology.partition) return undefined;
+  if (continuesInterruptedChange(topology, action)) return undefined;
   return findConditionFailure(topology, (condition) => condition[effect]?.includes(action));
 }
 

@@ -11,8 +11,7 @@ import { settings } from './settings';
 type CommandName = CommandId extends `redisTopologyLab.${infer Rest}` ? Rest : never;
 
 /**
- * Commands that one key binding offers together, each with the capability that it needs. The Command Palette lists them
- * one by one instead.
+ * Commands that one key binding offers together, each with the capability that it needs.
  */
 type CommandGroup = Readonly<Partial<Record<CommandName, string>>>;
 
@@ -28,7 +27,7 @@ export const COMMAND_GROUPS = {
     restart: 'stoppable',
     pause: 'pausable',
     unpause: 'unpausable',
-    kill: 'pausable',
+    kill: 'killable',
     partition: 'partitionable',
     heal: 'healable',
     belongsTo: 'joinable',
@@ -47,10 +46,10 @@ export const COMMAND_GROUPS = {
   },
   changeCommands: {
     finishAddition: 'abandoned',
-    changeSettings: 'replicable',
-    changeVersion: 'replicable',
+    changeSettings: 'changeable',
+    changeVersion: 'changeable',
     addShard: 'shardable',
-    removeShard: 'shardable',
+    removeShard: 'shrinkable',
     addReplica: 'replicable',
     addSentinel: 'watchable',
     addSentinels: 'unwatched',
@@ -58,7 +57,7 @@ export const COMMAND_GROUPS = {
   },
   connectCommands: {
     copyConnectionCode: 'verifiable',
-    drillProgram: 'switchable',
+    drillProgram: 'drillable',
     copyPassword: 'secret',
     runWith: 'verifiable',
     runWithout: 'inTerminals',
@@ -68,11 +67,11 @@ export const COMMAND_GROUPS = {
     exportCa: 'certified',
   },
   dataCommands: {
-    saveData: 'verifiable',
+    saveData: 'savable',
     showLostWrites: 'verifiable',
     compareBackup: 'saved',
     restoreData: 'saved',
-    importData: 'verifiable',
+    importData: 'restorable',
     exportBackup: 'saved',
     deleteSavedData: 'deletableBackup',
   },

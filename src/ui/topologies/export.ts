@@ -123,7 +123,7 @@ export const saveOrExportCommand: CommandHandler = async (baseContext, args) => 
   };
   const items = [
     ...(capabilities.includes('verifiable')
-      ? [reportItem, fileItem, ...exportItems]
+      ? [reportItem, fileItem, ...(capabilities.includes('exportable') ? exportItems : [])]
       : capabilities.includes('removable')
         ? [reportItem]
         : []),

@@ -1,5 +1,5 @@
-import { areAllNodesStopped } from '../capabilities';
 import { claimedSlotsOf, clusterPeersOf, configEpochOf, reportsClusterDown } from '../cluster-facts';
+import { areAllNodesStopped } from '../container-capabilities';
 import { shortNameList } from '../node-names';
 import {
   isPeerFailing,

@@ -127,8 +127,8 @@ describe('the views of a partition', () => {
       ...nodeCapabilities('replica', observed(1, replica(0)), snapshot),
     ];
     expect(offered(pair)).toEqual(expect.arrayContaining(['stoppableAll', 'stoppable', 'switchable']));
-    expect(offered(cut)).toEqual(expect.arrayContaining(['healable', 'pausable', 'removable']));
-    expect(offered(cut).filter((word) => /^(stoppable|switchable)/.test(word))).toEqual([]);
+    expect(offered(cut)).toEqual(expect.arrayContaining(['healable', 'killable', 'removable']));
+    expect(offered(cut).filter((word) => /^(stoppable|switchable|pausable)/.test(word))).toEqual([]);
   });
 
   test('say that healing has not finished only if no heal is running', () => {

@@ -22,6 +22,7 @@ import { checkClusterCommand, stopClusterCheckCommand } from './drills/cluster-c
 import { drillCommand, repeatProgramDrillCommand } from './drills/drill';
 import { openEndpointCommand } from './drills/endpoint';
 import { watchProgramsCommand } from './drills/programs';
+import { openManual } from './help';
 import {
   doExerciseStepCommand,
   endExerciseCommand,
@@ -140,6 +141,7 @@ export const COMMANDS: Readonly<Record<CommandId, CommandHandler>> = {
   'redisTopologyLab.deleteSavedData': backup.deleteBackupsCommand,
   'redisTopologyLab.showIgnored': nodes.showIgnoredContainersCommand,
   'redisTopologyLab.showLog': nodes.showExtensionLogCommand,
+  'redisTopologyLab.help': (context, [target]) => openManual(context, target),
   'redisTopologyLab.startExercise': startExerciseCommand,
   'redisTopologyLab.nextExercise': nextExerciseCommand,
   'redisTopologyLab.doExerciseStep': doExerciseStepCommand,

@@ -11,7 +11,6 @@ import {
 import { displayRoleOf, nodeCapabilities } from '../../core/model/capabilities';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { hidesFindings } from '../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { EngineStatus } from '../../core/monitor/store';
@@ -30,7 +29,8 @@ const UPDATE_DELAY_MS = 200;
  * Keeps the context keys used in the manifest's when clauses up to date; a key is only set when its value changes.
  * `engine` is the state of the current engine: if there are several, each has its own row with its state. `can` holds a
  * word for each action that is possible now, from which the Command Palette selects its commands; the rows of the tree
- * use the same words. Until the topologies are `listed`, the palette offers all that might be possible.
+ * use the same words. Until the topologies are `listed`, the palette offers the most common commands, which list them.
+ * Until an engine `hasTopologies`, it also offers the ways to find some.
  */
 export function syncContextKeys(
   sessions: EngineSessions,
@@ -60,6 +60,12 @@ export function syncContextKeys(
       'redisTopologyLab.listed',
       sessions.all.every(
         ({ monitor: { store } }) => store.hasBeenListed || store.engineStatus.kind === 'unavailable',
+      ),
+    );
+    setKey(
+      'redisTopologyLab.hasTopologies',
+      sessions.all.some(
+        ({ monitor: { store } }) => store.engineStatus.kind === 'ready' && store.topologies.length > 0,
       ),
     );
     setKey('redisTopologyLab.can', [...currentEditorCapabilities(sessions, migrations)].sort().join(' '));
@@ -96,7 +102,6 @@ export function currentEditorCapabilities(
     ...topologies.flatMap(({ joiningNodes: joining = [] }) =>
       joining.some(({ state }) => state === 'abandoned') ? ['abandoned', 'leavable'] : [],
     ),
-    ...(topologies.every(hidesFindings) ? [] : ['diagnosable']),
     ...(topologies.some(hasLeftoverSampleKeys) ? ['leftoverSample'] : []),
     ...(stores.some(({ backups }) => backups.length > 0) ? ['saved'] : []),
     ...(stores.some(({ backups, hasUnfinishedBackups }) => backups.length > 0 || hasUnfinishedBackups)

@@ -27,7 +27,6 @@ import {
   confirmInDialog,
   runWithProgressAndLossPrompt,
 } from '../core/dialogs/confirm';
-import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { pickNodes, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
@@ -162,7 +161,7 @@ export const removeNodeCommand: CommandHandler = async (baseContext, args) => {
 /** Moves a master's slots to the others, and removes it with its replicas. */
 export const removeShardCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a cluster to remove a shard from');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'shardable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'shrinkable');
   const currentTopology = await context.monitor.queryNodesOrThrow(topology.id);
   const items = topologyStructure(currentTopology).shards.flatMap(({ master, replicas }) =>
     master
@@ -175,10 +174,12 @@ export const removeShardCommand: CommandHandler = async (baseContext, args) => {
       : [],
   );
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
-  const { master } = await quickPick(
-    sortSelectedFirst(items, (item) => isSelectedInTree(item.master.id)),
-    { placeHolder: t('Select the master of the shard to remove') },
-  );
+  const { master } =
+    items.find((item) => item.master.id === args[0]) ??
+    (await quickPick(
+      sortSelectedFirst(items, (item) => isSelectedInTree(item.master.id)),
+      { placeHolder: t('Select the master of the shard to remove') },
+    ));
   const proposals = proposeNodeRemovals(context, currentTopology, master.name, undefined);
   const shardRemoval = proposals.find(
     ({ plan }) => plan.strategy === 'together' || plan.strategy === 'leave',
@@ -206,7 +207,7 @@ async function runRemoval(
       t('Remove'),
       t('Removing {0}', node.name),
     );
-    notifyResultUnlessVisible(context, id, summary);
+    context.notify(summary);
   };
   if (proposal.plan.slotMoves.length === 0) return run();
   // What is deleted may differ by then, so the user is asked again.
@@ -264,9 +265,9 @@ async function confirmAndAdd(
 
 async function runAddition(
   context: CommandContext,
-  { id, name }: TopologySnapshot,
+  { name }: TopologySnapshot,
   { run }: Proposal<ScalingOutcome>,
 ): Promise<void> {
   const { summary } = await runWithProgressAndLossPrompt(context, t('Changing {0}', name), run);
-  notifyResultUnlessVisible(context, id, summary);
+  context.notify(summary);
 }

@@ -188,8 +188,8 @@ const IN_MORE_MENU = [...topologyCapabilities(busiest), 'repairable']
   .filter((word) => !additions.includes(word))
   .join(' ');
 
-/** No limit on the length of a menu may push these into a submenu. */
-const EVERYDAY = /\.(startAll|stopAll|failover|reshard)$/;
+/** With its separators, a longer menu would not fit into a window that is 600 px high. */
+const MAX_MENU_ENTRIES = 19;
 
 /** Where menus open, with the context keys there. */
 const MENUS: [what: string, menu: string, keys: Record<string, string>][] = [
@@ -232,9 +232,8 @@ describe('menus', () => {
 
   it('show an entry of a row only when the row says that it can', () => {
     for (const { command, when } of menus['view/item/context'] ?? []) {
-      expect(when, command).toMatch(
-        /^view == redisTopologyLab\.topologies && viewItem =~ \/(\\b\w+\\b(\.\*)?)+\/$/,
-      );
+      for (const alternative of (when ?? '').split(' || '))
+        expect(alternative, command).toMatch(/^view == redisTopologyLab\.topologies && viewItem =~ /);
     }
   });
 
@@ -276,13 +275,18 @@ describe('menus', () => {
     const all = 'replicable shardable watchable unwatched';
     expect(offered('webview/context', all)).toEqual([
       'addShard',
-      'removeShard',
       'addReplica',
       'addSentinel',
       'addSentinels',
     ]);
     expect(offered('redisTopologyLab.add', all)).toEqual([]);
-    expect(offered('redisTopologyLab.add', IN_MORE_MENU)).toEqual(['changeSettings', 'changeVersion']);
+    expect(offered('redisTopologyLab.add', IN_MORE_MENU)).toEqual([
+      'changeSettings',
+      'changeVersion',
+      'moveSlotOfKey',
+      'drain',
+      'removeShard',
+    ]);
   });
 
   it.each([
@@ -303,7 +307,7 @@ describe('menus', () => {
   });
 
   it.each(MENUS)(
-    'have at most eight entries besides the everyday actions, and a node’s has the console: %s',
+    'fit into a small window, name nothing twice, and a node’s has the console: %s',
     (_, where, keys) => {
       const shown = (menu: string): MenuEntry[] =>
         (menus[menu] ?? []).filter(
@@ -315,8 +319,7 @@ describe('menus', () => {
         );
       const commandsIn = (menu: string): string[] => {
         const all = shown(menu);
-        const others = all.map((one) => one.command ?? one.submenu ?? '').filter((id) => !EVERYDAY.test(id));
-        expect(others.length, `${menu}: ${others}`).toBeLessThanOrEqual(8);
+        expect(all.length, menu).toBeLessThanOrEqual(MAX_MENU_ENTRIES);
         return all.flatMap(({ command, submenu = '' }) => command ?? commandsIn(submenu));
       };
       const names = commandsIn(where);
@@ -343,6 +346,7 @@ describe('when-clauses', () => {
       'redisTopologyLab.empty',
       'redisTopologyLab.engine',
       'redisTopologyLab.file',
+      'redisTopologyLab.hasTopologies',
       'redisTopologyLab.inTerminals',
       'redisTopologyLab.listed',
       'redisTopologyLab.previewsPatch',

@@ -45,7 +45,7 @@ export function referencePage(manifest: Manifest, texts: Texts): string {
     '# Commands and settings',
     '<!-- Generated from package.json: `npx vitest run --project unit manifest/reference -u` -->',
     '## Commands',
-    'The Command Palette lists the commands that are possible now under **Redis Topologies**. The ids are for key bindings.',
+    'The Command Palette lists the common commands that are possible now under **Redis Topologies**. For the others, right-click a topology, a node or a backup in the tree, or open the … menu in the title of the view. The ids are for key bindings.',
     ...SECTIONS.flatMap((section) => commandBlocks(section, manifest, texts)),
     '## Settings',
     'VS Code’s Settings editor describes each setting in full. A workspace cannot change those marked with ¹.',

@@ -25,16 +25,23 @@ const texts = {
 const commandsIn = (told = '') => [...told.matchAll(/\(command:([\w.]+)\)/g)].map(([, command]) => command);
 
 describe('the walkthrough', () => {
-  it('is the only one, and has its seven steps in order, from creating to the exercises', () => {
+  it('is the only one, and has its seven steps in order', () => {
     expect(walkthroughs).toHaveLength(1);
     expect(steps.map(({ id }) => id)).toEqual([
+      'learn',
       'create',
       'watch',
       'break',
       'mend',
       'drill',
       'compose',
-      'learn',
+    ]);
+  });
+
+  it('begins with the choice between the course and the lab', () => {
+    expect(commandsIn(texts.English[steps[0]?.description.slice(1, -1) ?? ''])).toEqual([
+      'redisTopologyLab.startExercise',
+      'redisTopologyLab.createTopology',
     ]);
   });
 

@@ -17,6 +17,8 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.startExerciseFile': null,
       'redisTopologyLab.nextExercise': null,
       'redisTopologyLab.doExerciseStep': null,
+      'redisTopologyLab.saveTopologyReport':
+        'Saves your exercises, or the configuration, checks and failovers, as Markdown, without passwords.',
       'redisTopologyLab.endExercise': 'Turns an exercise into an ordinary topology.',
       'redisTopologyLab.finishTopology': 'Completes an interrupted creation.',
       'redisTopologyLab.removeTopology': null,
@@ -166,11 +168,16 @@ export const SECTIONS: readonly Section[] = [
     },
   },
   {
+    title: 'Manual',
+    commands: {
+      'redisTopologyLab.help':
+        'Opens this manual, also offline. A key binding may pass a page and section, such as `guide.md#split-the-network`.',
+    },
+  },
+  {
     title: 'Only for key bindings and buttons',
     commands: {
       'redisTopologyLab.drillProgram': 'The same as Failure Drill.',
-      'redisTopologyLab.saveTopologyReport':
-        'Saves the configuration, checks and failovers as Markdown, without passwords.',
       'redisTopologyLab.startTraffic': 'Sends 200 commands a second to 1,000 sample keys.',
       'redisTopologyLab.exportTopology': null,
       'redisTopologyLab.saveAsFile': null,

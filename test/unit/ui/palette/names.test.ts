@@ -1,4 +1,4 @@
-// Whatever a menu, a button or the manual names is found in the Command Palette under that name.
+// Whatever a menu, a button or the manual names is found under that name, in the Command Palette or in a menu.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -64,13 +64,14 @@ describe.each([
   /** VS Code sorts its matches by their labels, however well they match. */
   const found = (name: string): string[] =>
     offered.filter((title) => matches(withoutDots(name), title)).sort((a, b) => a.localeCompare(b));
-  const unfound = (names: readonly string[]): string[] => names.filter((name) => found(name).length === 0);
+  const inMenus = Object.values(otherMenus)
+    .flat()
+    .flatMap(({ command }) => (command ? titleOf(command) : []));
+  const unfound = (names: readonly string[]): string[] =>
+    names.filter((name) => ![...offered, ...inMenus].some((title) => matches(withoutDots(name), title)));
 
-  test('each entry of a menu is the first match of its title', () => {
-    const titles = Object.values(otherMenus)
-      .flat()
-      .flatMap(({ command }) => (command ? titleOf(command) : []));
-    expect([...titles, ...offered].filter((title) => found(title)[0] !== title)).toEqual([]);
+  test('each command of the palette is the first match of its title', () => {
+    expect(offered.filter((title) => found(title)[0] !== title)).toEqual([]);
   });
 
   test('the buttons of the dashboard and the actions that advice names are found', () => {

@@ -10,9 +10,10 @@ import { TopologyStore } from '../../../../src/core/monitor/store';
 import { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { syncContextKeys } from '../../../../src/ui/core/context-keys';
 import { executed } from '../../../fixtures/offline/fake-vscode';
-import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
+import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { readJson } from '../../../fixtures/offline/project-files';
 import { holds } from '../../project/manifest/when-clause';
+import { cluster, HEALTHY, partitioned, UNUSUAL } from './states';
 
 interface Manifest {
   contributes: {
@@ -23,8 +24,8 @@ interface Manifest {
 const { commands, menus } = readJson<Manifest>('package.json').contributes;
 
 /** What the palette offers with the context keys that the extension has set. */
-function offered(): string[] {
-  const keys = new Map<string, unknown>();
+function offered(otherKeys: Readonly<Record<string, unknown>> = {}): string[] {
+  const keys = new Map<string, unknown>(Object.entries(otherKeys));
   for (const [id, key, value] of executed) if (id === 'setContext') keys.set(String(key), value);
   const hidden = menus.commandPalette.filter(({ when }) => !holds(when, keys)).map(({ command }) => command);
   return commands
@@ -54,17 +55,75 @@ function keep(...topologies: TopologySnapshot[]): void {
   store.setTopologies(topologies);
 }
 
-test('before the topologies are listed, the palette offers all that they might allow', () => {
-  expect(offered()).toEqual(expect.arrayContaining(['createTopology', 'addShard', 'stop', 'openConsole']));
-  expect(offered()).not.toContain('cancelMigration');
+const ALWAYS = ['createTopology', 'checkCompose', 'help', 'startExercise'];
+
+const BACKUPS = [{ id: 'b', name: 'before' }] as never;
+
+/** The keys that the editor sets for the file in front. */
+const FILES_IN_FRONT = ['a.txt', 'compose.yaml', 'a.redis-topology.json', 'a.redis-exercise.json'].map(
+  (resourceFilename) => ({ resourceFilename, resourceScheme: 'file', isWorkspaceTrusted: true }),
+);
+
+test('before activation, the palette offers the ways in, and the everyday commands for topologies that may exist', () => {
+  expect(offered().sort()).toEqual(
+    [...ALWAYS, 'openDashboard', 'failover', 'drill', 'reshard', 'stop', 'startAll'].sort(),
+  );
 });
 
-test('on an empty engine it offers nothing that needs a topology', () => {
+test('on an empty engine it offers the ways to get a topology, and nothing that needs one', () => {
   keep();
-  expect(offered().filter((id) => id !== 'startBuiltInEngine')).toEqual([
-    ...['createTopology', 'refresh', 'chooseContext', 'setRegistryPrefix', 'showAnotherEngine'],
-    ...['checkCompose', 'showLog', 'startExercise', 'addServers', 'addFromKubernetes'],
-  ]);
+  expect(
+    offered()
+      .filter((id) => id !== 'startBuiltInEngine')
+      .sort(),
+  ).toEqual([...ALWAYS, 'chooseContext', 'addServers', 'showLog'].sort());
+});
+
+test('without Docker it offers the ways to another engine', () => {
+  keep();
+  store.setEngineStatus({ kind: 'unavailable', name: 'default', failure: new Failure(text('It is gone')) });
+  expect(offered()).toEqual(expect.arrayContaining([...ALWAYS, 'chooseContext', 'addServers', 'showLog']));
+  expect(offered().includes('startBuiltInEngine')).toBe(process.platform === 'linux');
+  expect(offered().length).toBeLessThanOrEqual(12);
+});
+
+test.each(FILES_IN_FRONT)(
+  'without a topology it has at most 12 commands beside $resourceFilename',
+  (file) => {
+    const keys = { ...file, 'redisTopologyLab.file': true };
+    expect(offered(keys).length).toBeLessThanOrEqual(12);
+    keep();
+    store.setBackups(BACKUPS);
+    // The search for topology files has not answered yet, so `keys` decides.
+    expect(offered(keys)).toEqual(expect.arrayContaining(['restoreData', 'upFromFile']));
+    expect(offered(keys).length).toBeLessThanOrEqual(12);
+    expect(offered(keys).includes('fixCompose')).toBe(file.resourceFilename === 'compose.yaml');
+  },
+);
+
+test.each(Object.entries(HEALTHY))('with %s it has at most 30 commands, and the everyday ones', (_, one) => {
+  keep(one);
+  expect(offered().length).toBeLessThanOrEqual(30);
+  expect(offered()).toEqual(
+    expect.arrayContaining([...ALWAYS, 'openDashboard', 'failover', 'drill', 'stop', 'start', 'kill']),
+  );
+  expect(offered().includes('reshard')).toBe(one.shape === 'cluster');
+  expect(offered().includes('removeTopology')).toBe(one.origin === 'created');
+  expect(offered().includes('fixFiles')).toBe(one.origin === 'discovered');
+});
+
+test.each(Object.entries(UNUSUAL))('with %s and backups it has at most 33 commands', (_, one) => {
+  keep(one);
+  store.setBackups(BACKUPS);
+  expect(offered().length).toBeLessThanOrEqual(33);
+  expect(offered()).toEqual(expect.arrayContaining([...ALWAYS, 'openDashboard', 'restoreData']));
+});
+
+test('in a partition it offers to heal and to kill, and nothing that would be refused', () => {
+  keep(partitioned(cluster));
+  expect(offered()).toEqual(expect.arrayContaining(['heal', 'kill', 'showLostWrites', 'removeTopology']));
+  const refused = ['pause', 'saveData', 'fix', 'stopAll', 'stop', 'failover', 'drill', 'reshard', 'addShard'];
+  expect(offered().filter((id) => refused.includes(id))).toEqual([]);
 });
 
 test('with a replication topology it offers what fits its nodes, and nothing of clusters and sentinels', () => {
@@ -77,7 +136,7 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
       'addSentinels',
       'stop',
       'kill',
-      'inspect',
+      'openConsole',
       'removeTopology',
     ]),
   );
@@ -113,7 +172,7 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
   }));
   store.setTopologies([{ ...ours, nodes: stopped }]);
   expect(offered()).toEqual(expect.arrayContaining(['start', 'startAll', 'removeTopology', 'showLogs']));
-  for (const not of ['stop', 'stopAll', 'verify', 'openCli']) expect(offered()).not.toContain(not);
+  for (const not of ['stop', 'stopAll', 'verify', 'openConsole']) expect(offered()).not.toContain(not);
 
   store.setEngineStatus({ kind: 'unavailable', name: 'default', failure: new Failure(text('It is gone')) });
   expect(offered()).not.toContain('start');
@@ -146,9 +205,8 @@ test('a built-in engine that cannot be started is not taken for a Docker engine 
 });
 
 test('a running migration can be paused and canceled, a paused one continued', async () => {
-  const cluster = topology('cluster', [observed(0, master(1, [], view('a', { a: [[0, 16383]] })))]);
   keep(cluster);
-  expect(offered()).toEqual(expect.arrayContaining(['reshard', 'drain', 'addShard']));
+  expect(offered()).toEqual(expect.arrayContaining(['reshard', 'rebalance', 'addShard']));
   const ofMigrations = () => offered().filter((id) => /Migration$/.test(id));
   const { promise, resolve } = Promise.withResolvers<void>();
   const over = migrations.run('t', { signal: new AbortController().signal }, async (_, tell) => {

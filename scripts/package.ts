@@ -9,21 +9,16 @@ import { live } from '../test/lab/lifetime';
 import { projectDir } from '../test/lab/paths';
 import { runVisibly } from '../test/lab/run';
 import { timedSay } from '../test/lab/say';
-import { forPackage } from './build/markdown.mjs';
 import { publishedAt } from './build/release.mjs';
+import { vsixPages } from './build/vsix-pages';
 
-/**
- * Copies what belongs in the VSIX. VS Code follows only absolute links in an extension's README and changelog, so the
- * others are rewritten; vsce fails if one remains.
- */
+/** Copies what belongs in the VSIX. */
 async function stage(folder: string): Promise<void> {
   const files = await listFiles({ cwd: projectDir, packageManager: PackageManager.None });
   for (const file of [...files, '.vscodeignore']) cpSync(join(projectDir, file), join(folder, file));
-  for (const page of ['README.md', 'CHANGELOG.md'])
-    writeFileSync(
-      join(folder, page),
-      forPackage(readFileSync(join(projectDir, page), 'utf8'), page, {}, publishedAt(manifest)),
-    );
+  const read = (file: string): string => readFileSync(join(projectDir, file), 'utf8');
+  for (const [page, markdown] of vsixPages(files, read, publishedAt(manifest)))
+    writeFileSync(join(folder, page), markdown);
   // These describe the npm package, and name files that a VSIX does not have.
   const { bin, exports, types, scripts, ...forEditor } = manifest;
   writeFileSync(join(folder, 'package.json'), JSON.stringify(forEditor, null, 2));

@@ -26,5 +26,8 @@ export function forPackage(markdown, page, shipped = {}, published = undefined) 
     namesFiles = true;
     return `${label} (\`${file}\`)`;
   });
-  return namesFiles ? `${text}\nFiles named in parentheses are in the source repository.\n` : text;
+  const note = page.endsWith('.zh-cn.md')
+    ? '括号中提到的文件位于源代码仓库中。'
+    : 'Files named in parentheses are in the source repository.';
+  return namesFiles ? `${text}\n${note}\n` : text;
 }

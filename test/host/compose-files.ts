@@ -69,7 +69,7 @@ export class ComposeFiles {
       this.marks()
         .map(
           ({ name, mark }) =>
-            `${name}:${mark.range.start.line + 1} ${mark.code ?? (mark.message.startsWith('Not saved') ? 'unsaved' : 'unreadable')}`,
+            `${name}:${mark.range.start.line + 1} ${(typeof mark.code === 'object' ? mark.code.value : mark.code) ?? (mark.message.startsWith('Not saved') ? 'unsaved' : 'unreadable')}`,
         )
         .sort()
         .join(', ');

@@ -35,7 +35,7 @@ export function kubernetesFailure(errorOutput: string): Failure {
   if (/forbidden/i.test(errorOutput))
     return new KubernetesForbiddenFailure(text('You lack a permission in Kubernetes'), {
       why,
-      next: text('Ask for the Role that the manual lists under “Kubernetes”.'),
+      next: text('Ask for the Role that the manual lists (outside-docker.md#permissions).'),
     });
   if (/current-context|context was not found|cannot locate context|error loading config/.test(errorOutput))
     return new Failure(text('kubectl has no such context'), {

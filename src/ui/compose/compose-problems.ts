@@ -28,11 +28,9 @@ export class ComposeProblems implements Disposable {
   /** The serialized diagnostics of each file, so that equal ones are not set again. That would close an open hover. */
   #publishedByFile = new Map<string, string>();
 
-  /** @param manualUrl the web address of the page that explains the rules, if there is one */
   constructor(
     private readonly nextStarts: ComposeNextStartCache,
     private readonly log: Log,
-    private readonly manualUrl: string | undefined,
   ) {
     this.#projects = new OpenComposeProjects(log, (isEdit) =>
       this.#scheduleRefresh(isEdit ? TYPING_DELAY_MS : 0),
@@ -97,7 +95,7 @@ export class ComposeProblems implements Disposable {
         const serializedMarkers = JSON.stringify(fileMarkers);
         this.#publishedByFile.set(uri.toString(), serializedMarkers);
         if (previouslyPublished.get(uri.toString()) === serializedMarkers) continue;
-        const diagnostics = fileMarkers.map((marker) => markerToDiagnostic(marker, this.manualUrl));
+        const diagnostics = fileMarkers.map(markerToDiagnostic);
         this.#diagnostics.set(uri, diagnostics);
       }
       this.#updateStatusItem(projects);

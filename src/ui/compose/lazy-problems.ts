@@ -8,19 +8,14 @@ import { settings } from '../core/settings';
 /**
  * Shows the problems of Compose projects. The code for that is loaded once a Compose file is open, or the files of a
  * running project have been read.
- * @param manualUrl the web address of the page that explains the rules, if there is one
  */
-export function reportComposeProblems(
-  nextStarts: ComposeNextStartCache,
-  log: Log,
-  manualUrl: string | undefined,
-): Disposable {
+export function reportComposeProblems(nextStarts: ComposeNextStartCache, log: Log): Disposable {
   let composeProblems: Disposable | undefined;
   let isDisposed = false;
   const loadComposeProblems = (): void => {
     import('./compose-problems')
       .then(({ ComposeProblems }) => {
-        if (!isDisposed) composeProblems ??= new ComposeProblems(nextStarts, log, manualUrl);
+        if (!isDisposed) composeProblems ??= new ComposeProblems(nextStarts, log);
       })
       .catch((error: unknown) => log.error(`Compose files: ${errorMessage(error)}`));
   };

@@ -1,5 +1,5 @@
 /** The entries of Problems, from the checks of files and of running projects together. */
-import { Diagnostic, DiagnosticSeverity, Range, Uri } from 'vscode';
+import { Diagnostic, DiagnosticSeverity, Range } from 'vscode';
 import type { LintProblem } from '../../compose/lint/lint-result';
 import { UnreadableFileFailure } from '../../compose/read/limits';
 import { describeWithCause } from '../../core/model/failure';
@@ -8,6 +8,7 @@ import type { NextStartProblem } from '../../core/model/observed/next-start';
 import { firstOfEach } from '../../core/model/util/collections';
 import { fileUriKey } from '../core/compose-documents';
 import { localize, t } from '../core/localize';
+import { citedManualSection, manualLink } from '../core/manual-links';
 import type { CheckedComposeProject } from './checked-project';
 import type { RunningComposeProject } from './running-project';
 import { unsavedFixedDocuments, unsavedFixMessage } from './save-together';
@@ -110,14 +111,13 @@ function unreadableProjectMarkers({
   ];
 }
 
-/** @param manualUrl the web address of the page that has a section for each rule */
-export function markerToDiagnostic(
-  { place, rule, isError, lines }: ProblemMarker,
-  manualUrl: string | undefined,
-): Diagnostic {
+export function markerToDiagnostic({ place, rule, isError, lines }: ProblemMarker): Diagnostic {
   const severity = isError ? DiagnosticSeverity.Error : DiagnosticSeverity.Warning;
   const diagnostic = new Diagnostic(filePositionToRange(place), lines.join('\n'), severity);
   diagnostic.source = 'Topology Lab';
-  if (rule) diagnostic.code = manualUrl ? { value: rule, target: Uri.parse(`${manualUrl}#${rule}`) } : rule;
+  if (rule) {
+    const section = citedManualSection(diagnostic.message) ?? `lint.md#${rule}`;
+    diagnostic.code = { value: rule, target: manualLink(section) };
+  }
   return diagnostic;
 }

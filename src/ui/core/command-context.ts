@@ -1,4 +1,4 @@
-import type { EnvironmentVariableCollection, Memento } from 'vscode';
+import type { EnvironmentVariableCollection, Memento, Uri } from 'vscode';
 import type { Application } from '../../core/application';
 import type { ReportDocument } from '../../core/document';
 import type { Text } from '../../core/model/text';
@@ -11,7 +11,6 @@ import type { Notice } from './notice';
 export interface CommandContext extends Application {
   contextForEngineOf(id: unknown): CommandContext;
   openDashboard(topologyId: string, view?: RequestedDashboardView, preserveFocus?: boolean): void;
-  isDashboardVisible(topologyId: string): boolean;
   /** Adds to the one notification that a command shows when it ends. */
   notify(message: Text, options?: Omit<Notice, 'message'>): void;
   followLogs(nodeId: string): void;
@@ -27,6 +26,8 @@ export interface CommandContext extends Application {
   readonly globalState: Memento;
   /** The extension's own storage folder; it may not exist yet. */
   readonly storageFolder: string;
+  /** The folder in which the extension is installed. */
+  readonly extensionUri: Uri;
   showExtensionLog(): void;
   readonly nextStartCache: ComposeNextStartCache;
 }

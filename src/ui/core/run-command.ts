@@ -5,6 +5,7 @@ import type { CommandContext, CommandHandler } from './command-context';
 import { commandButton, openDashboardButton } from './dialogs/inform';
 import { collectNotices } from './dialogs/notices';
 import { failureSentence, t } from './localize';
+import { manualButtons } from './manual-links';
 import type { NotificationButton } from './notice';
 import { askForRegistryPrefix } from './registry-prefix';
 
@@ -30,8 +31,9 @@ export async function runCommandReportingErrors(
   log.info(`${id} ${args.filter((arg) => typeof arg === 'string').join(' ')}`);
   const noticeCollector = collectNotices(context);
   const showFailure = (message: string, remedies: readonly NotificationButton[]): ShownFailure => {
-    noticeCollector.flush({ message: text('{0}', message), severity: 'error', buttons: remedies });
-    return { message, remedyButtons: remedies };
+    const buttons = [...remedies, ...manualButtons(message)];
+    noticeCollector.flush({ message: text('{0}', message), severity: 'error', buttons });
+    return { message, remedyButtons: buttons };
   };
   try {
     await command(noticeCollector.context.contextForEngineOf(args[0]), args);

@@ -24,6 +24,7 @@ import {
 } from '../../topologies/topology-file/topology-file-name';
 import { type CommandId, MANAGE_TRUST_COMMAND } from '../command-ids';
 import { failureSentence, localize, t } from '../core/localize';
+import { citedManualSection, manualLink } from '../core/manual-links';
 
 const FOCUS_PROBLEMS_COMMAND = 'workbench.action.problems.focus';
 
@@ -146,7 +147,10 @@ function reportFileProblems(): Disposable {
     const diagnostics = findProblemsInJsonFile(document.getText(), uri.path, format).map(
       ({ offset, length, message: what }) => {
         const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
-        return new Diagnostic(range, localize(what));
+        const diagnostic = new Diagnostic(range, localize(what));
+        const section = citedManualSection(diagnostic.message);
+        if (section) diagnostic.code = { value: t('Open Manual'), target: manualLink(section) };
+        return diagnostic;
       },
     );
     collection.set(uri, diagnostics);

@@ -148,7 +148,9 @@ export class ExerciseValidator {
     this.#checkTexts(path, { missing: check.missing });
     if ('finding' in check) {
       const ruleIds = ['any', ...ALL_RULES.map(({ id }) => id)];
-      const message = text('“finding” must be “any”, or the id of a finding that the manual lists.');
+      const message = text(
+        '“finding” must be “any”, or the id of a finding that the manual lists (findings.md).',
+      );
       if (!ruleIds.includes(check.finding))
         this.#addProblem([...path, 'finding'], withDidYouMean(message, closestWord(check.finding, ruleIds)));
       return;

@@ -81,7 +81,10 @@ export function whyCommandNotAllowed(args: readonly string[], isForCheck: boolea
   if (isReadCommand && !matchesCommandName(args, 'ACL LOG RESET')) return undefined;
   if (!isReadCommand && !matchesCommandName(args, ...ALLOWED_WRITE_COMMANDS))
     return withDidYouMean(
-      text('An exercise may not send “{0}”. The manual lists the commands that it may send.', name),
+      text(
+        'An exercise may not send “{0}”. The manual lists the commands that it may send (exercises.md#what-an-exercise-may-do).',
+        name,
+      ),
       closestWord(name.toUpperCase(), [...ALLOWED_READ_COMMANDS, ...ALLOWED_WRITE_COMMANDS]),
     );
   if (isForCheck) return text('A check may only read, but “{0}” changes something. Make it an action.', name);

@@ -19,7 +19,8 @@ test('the VSIX holds what is needed and nothing else', () => {
     cwd: root,
     encoding: 'utf8',
   });
-  const files = listed.split('\n').filter((f) => f !== '');
+  // manual.test.ts checks docs/.
+  const files = listed.split('\n').filter((f) => f !== '' && !f.startsWith('docs/'));
   const expected = [
     'CHANGELOG.md',
     'LICENSE',
@@ -38,11 +39,6 @@ test('the VSIX holds what is needed and nothing else', () => {
     'media/icon.png',
     'media/redis-exercise.schema.json',
     'media/redis-topology.schema.json',
-    'media/walkthrough/break.svg',
-    'media/walkthrough/compose.svg',
-    'media/walkthrough/create.svg',
-    'media/walkthrough/mend.svg',
-    'media/walkthrough/watch.svg',
     'package.json',
     'package.nls.json',
     'package.nls.zh-cn.json',

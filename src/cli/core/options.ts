@@ -14,6 +14,8 @@ export const parseDurationMs = (input: string): number => {
 };
 
 export const parseWholeNumber = (input: string): number => {
+  if (/^\d{1,3}(,\d{3})+$/.test(input))
+    throw new InvalidArgumentError(`Leave out thousands separators: ${input.replaceAll(',', '')}.`);
   if (!/^\d+$/.test(input)) throw new InvalidArgumentError('Use a whole number.');
   return Number(input);
 };

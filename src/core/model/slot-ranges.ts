@@ -60,10 +60,21 @@ export function intersectSlots(a: readonly SlotRange[], b: readonly SlotRange[])
 export type SlotRange = readonly [first: number, last: number];
 
 /**
- * Parses slots such as "0-100, 7000 8000-8001"; undefined if the text is malformed, empty, or contains a slot above
- * 16383.
+ * Whether a slot may have been written with a thousands separator. A comma or a space also separates slots, so "6,500"
+ * has two readings. "99,100" has only one, because there is no slot 99100.
+ */
+export const hasThousandsSeparator = (input: string): boolean =>
+  [...input.matchAll(/(?<!\d)([1-9]\d?)[\s,，.'’](?=(\d{3})(?!\d))/g)].some(
+    // Nobody lists slots with leading zeros, so "20,000" is one slot, although there is none of that number.
+    ([, thousands, rest = '']) => Number(thousands) <= SLOT_COUNT / 1000 || rest.startsWith('0'),
+  );
+
+/**
+ * Parses slots such as "0-100, 7000 8000-8001"; undefined if the text is malformed, empty or ambiguous
+ * ({@link hasThousandsSeparator}), or contains a slot above 16383.
  */
 export function parseSlotRanges(input: string): SlotRange[] | undefined {
+  if (hasThousandsSeparator(input)) return undefined;
   const ranges: SlotRange[] = [];
   for (const piece of input.match(/[^\s,;，；]+/g) ?? []) {
     const [, first, last = first] = /^(\d{1,5})(?:[-–](\d{1,5}))?$/.exec(piece) ?? [];

@@ -191,6 +191,8 @@ export function extraConfigProblem(line: string): Text | undefined {
   return undefined;
 }
 
+const MAX_TOPOLOGY_NAME_LENGTH = 40;
+
 /**
  * Checks a topology's name. It becomes part of Docker container and volume names, a DNS label, a sentinel master name
  * and a label value, so it must be valid for all of them.
@@ -198,7 +200,7 @@ export function extraConfigProblem(line: string): Text | undefined {
  */
 export function topologyNameProblem(name: string, takenNames: readonly string[]): Text | undefined {
   if (name === '') return text('A topology needs a name.');
-  if (name.length > 40)
+  if (name.length > MAX_TOPOLOGY_NAME_LENGTH)
     return text('At most 40 characters, because the name becomes part of container names.');
   if (!/^[a-z0-9]/.test(name)) return text('The name must start with a lower-case letter or a digit.');
   if (!/^[a-z0-9-]+$/.test(name))
@@ -240,4 +242,21 @@ export function imageProblem(image: string): Text | undefined {
 export function findFreeName(preferredName: string, takenNames: readonly string[]): string {
   if (!takenNames.includes(preferredName)) return preferredName;
   for (let n = 2; ; n++) if (!takenNames.includes(`${preferredName}-${n}`)) return `${preferredName}-${n}`;
+}
+
+/**
+ * A name that {@link topologyNameProblem} accepts: the original if it is free, or else with the suffix, and then with a
+ * number too. The original is shortened to make room. It may be that of a Compose project, which has laxer rules.
+ */
+export function findFreeTopologyName(original: string, takenNames: readonly string[], suffix = ''): string {
+  const base =
+    original
+      .toLowerCase()
+      .replace(/[^a-z0-9-]+/g, '-')
+      .replace(/^-+/, '') || 'topology';
+  const endingIn = (ending: string): string =>
+    base.slice(0, MAX_TOPOLOGY_NAME_LENGTH - ending.length).replace(/-+$/, '') + ending;
+  let name = takenNames.includes(endingIn('')) ? endingIn(suffix) : endingIn('');
+  for (let n = 2; takenNames.includes(name); n++) name = endingIn(`${suffix}-${n}`);
+  return name;
 }

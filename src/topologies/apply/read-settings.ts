@@ -11,6 +11,7 @@ import { requireContainer } from '../../core/model/topology';
 import type { ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
+import { explainMisspelledLine } from '../create/rejected-line';
 import { isDataNodeHandle, type NodeHandle, respondingNodeHandles } from '../nodes/node-handle';
 import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readServerMemory } from '../nodes/read-memory';
@@ -128,9 +129,11 @@ export async function testSettingsOnTrialServer(
       isObsolete(setting) ? { ...setting, isIgnoredByServer: true } : setting,
     );
   }).catch((error: unknown) => {
-    if (error instanceof TrialServerExitFailure && !keepsImage)
-      throw withUntestedVersionAdvice(error, image, version);
-    throw wrapServerError(UNTESTED_CHANGE_MESSAGE, error);
+    if (!(error instanceof TrialServerExitFailure)) throw wrapServerError(UNTESTED_CHANGE_MESSAGE, error);
+    throw (
+      explainMisspelledLine(error, spec.extraConfig) ??
+      (keepsImage ? error : withUntestedVersionAdvice(error, image, version))
+    );
   });
 }
 

@@ -22,17 +22,38 @@ export function findRejectedConfigLine(
   exit: Failure,
   { name, extraConfig }: Pick<Spec, 'name' | 'extraConfig'>,
 ): RejectedConfigLineFailure | undefined {
-  const output = collapseWhitespace(exit.why ?? '');
-  const line = extraConfig.find((one) => output.includes(`>>> '${collapseWhitespace(one)}'`));
+  const line = findQuotedLine(exit, extraConfig);
   if (line === undefined) return undefined;
   return new RejectedConfigLineFailure(
-    text('A server of {0} rejects the configuration line “{1}”', name, line),
+    withSuggestion(text('A server of {0} rejects the configuration line “{1}”', name, line), line),
     {
       why: exit.why,
-      next: suggestDirectiveSpelling(line) ?? text('Correct or remove that line.'),
+      next: text('Correct or remove that line.'),
       remedies: ['retry', 'showLog'],
       cause: exit,
     },
+  );
+}
+
+/** The same failure with the setting that is probably meant; undefined unless the server stopped at a misspelled line. */
+export function explainMisspelledLine(exit: Failure, extraConfig: readonly string[]): Failure | undefined {
+  const line = findQuotedLine(exit, extraConfig);
+  if (line === undefined || !suggestDirectiveSpelling(line)) return undefined;
+  const { what, why, next, remedies } = exit;
+  return new Failure(withSuggestion(what, line), { why, next, remedies, cause: exit });
+}
+
+/** The suggestion is part of what failed, so that it comes before the server's own words. */
+function withSuggestion(what: Text, line: string): Text {
+  const suggestion = suggestDirectiveSpelling(line);
+  return suggestion ? text('{0}. {1}', what, suggestion) : what;
+}
+
+function findQuotedLine(exit: Failure, lines: readonly string[]): string | undefined {
+  const output = collapseWhitespace(exit.why ?? '');
+  // The line follows ">>>" in a server's raw output, and "/" once `parseServerLog` has joined the parts of the error.
+  return lines.find((line) =>
+    ['>>>', '/'].some((mark) => output.includes(`${mark} '${collapseWhitespace(line)}'`)),
   );
 }
 

@@ -1,12 +1,11 @@
 import { Range, type TextDocument, WorkspaceEdit, window, workspace } from 'vscode';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { Cancelled, errorMessage, Failure, withAdvice } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { onlyItem } from '../../core/model/util/collections';
-import { findFreeName } from '../../core/model/validate-spec';
+import { findFreeTopologyName } from '../../core/model/validate-spec';
 import { programImpactDocument } from '../../drills/drill/drill-reports';
-import { hasFailedOrUncertainProgram } from '../../drills/programs/program-impact';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import { type ApplyProposal, proposeApply } from '../../topologies/apply/apply';
 import {
@@ -31,11 +30,11 @@ import {
   runWithProgressAndLossPrompt,
 } from '../core/dialogs/confirm';
 import { copyPasswordButton, openDashboardButton } from '../core/dialogs/inform';
-import { isResultVisibleInDashboard } from '../core/dialogs/notices';
 import { pickTopology } from '../core/dialogs/pick';
 import { type PromptStep, runPromptSteps } from '../core/dialogs/prompt';
 import { localize, t } from '../core/localize';
-import { askForSettingChanges } from './wizard/changes';
+import { ResumableFailure } from '../core/run-command';
+import { askForSettingChanges, type SettingChanges } from './wizard/changes';
 import { createWizardContext, type WizardDraft } from './wizard/draft';
 import { imageStep, topologyNameStep } from './wizard/name-image';
 
@@ -44,10 +43,30 @@ const TOPOLOGY_PROMPT = text('Select a topology to change');
 /** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
 export const changeSettingsCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'replicable');
-  const currentSpec = currentSpecOf(await queryTopology(context, topology.id));
-  const fields = await askForSettingChanges(await createWizardContext(context.monitor), currentSpec, args[1]);
-  await confirmAndApplyChange(context, topology.id, applyRequestForFields(fields));
+  await askAndChangeSettings(context, topology.id, args[1]);
 };
+
+/** After a failure, Try Again returns to the list of settings, with all that was entered. */
+async function askAndChangeSettings(
+  context: CommandContext,
+  id: string,
+  firstField: unknown,
+  earlierChanges?: SettingChanges,
+): Promise<void> {
+  const currentSpec = currentSpecOf(await queryTopology(context, id));
+  const wizardContext = await createWizardContext(context.monitor);
+  const changes = await askForSettingChanges(wizardContext, currentSpec, firstField, earlierChanges);
+  try {
+    await confirmAndApplyChange(context, id, applyRequestForFields(changes.fields));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    const remedies = [...new Set(['retry', ...error.remedies] as const)];
+    throw new ResumableFailure(withAdvice(error, error.next, remedies), {
+      retry: (retryContext) =>
+        askAndChangeSettings(retryContext.contextForEngineOf(id), id, undefined, changes),
+    });
+  }
+}
 
 /** Moves a running topology to another image, one node at a time. */
 export const changeVersionCommand: CommandHandler = async (baseContext, args) => {
@@ -112,8 +131,6 @@ export async function confirmAndApplyChange(
     : [];
   if (file)
     remarks.push(text('The file {0} does not contain this change yet.', workspace.asRelativePath(file.uri)));
-  const isUneventful = remarks.length === 0 && !hasFailedOrUncertainProgram(programs);
-  if (isUneventful && isResultVisibleInDashboard(context, id, summary)) return;
   const cause = text('Changing {0}', name);
   const showReportButton = {
     title: t('Show Report'),
@@ -159,7 +176,7 @@ async function offerToCreateCopy(
   const wizardContext = await createWizardContext(context.monitor);
   const suggestedSpec = {
     ...targetSpec,
-    name: findFreeName(source.name, await wizardContext.listTakenNames()),
+    name: findFreeTopologyName(source.name, await wizardContext.listTakenNames()),
   };
   const { name } = await askOneStep(
     t('Create a copy of {0}', source.name),

@@ -9,7 +9,7 @@ import { describeShapeAndRoleCounts } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userActionTitle } from '../../core/model/user-actions';
-import { topologyNameProblem } from '../../core/model/validate-spec';
+import { findFreeTopologyName, topologyNameProblem } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { ensureTopologiesListed } from '../../core/monitor/known-topologies';
 import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
@@ -41,7 +41,6 @@ import {
   runWithProgressAndLossPrompt,
 } from '../core/dialogs/confirm';
 import { copyPasswordButton, newPasswordNote } from '../core/dialogs/inform';
-import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { validationError } from '../core/dialogs/prompt';
@@ -71,7 +70,7 @@ export const backUpCommand: CommandHandler = async (baseContext, args) => {
   const summary = await withNotificationProgress(log, title, true, (operation) =>
     backUpTopology(context, topology, name, operation),
   );
-  notifyResultUnlessVisible(context, topology.id, summary);
+  context.notify(summary);
   await monitor.relistAfterOperation();
 };
 
@@ -97,7 +96,7 @@ export const restoreBackupCommand: CommandHandler = async (baseContext, args) =>
     await queryAndWaitForDataLoading(context, target.id, 'restore'),
     backup,
   );
-  await confirmAndReplaceData(context, target.id, proposal, t('Restoring data into {0}', target.name));
+  await confirmAndReplaceData(context, proposal, t('Restoring data into {0}', target.name));
 };
 
 /**
@@ -146,16 +145,11 @@ const restorableTopologies = ({ store }: EngineMonitor): TopologySnapshot[] =>
 /** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
 async function confirmAndReplaceData(
   context: CommandContext,
-  topologyId: string,
   proposal: Proposal<RestoreResult>,
   progressTitle: string,
 ): Promise<void> {
   try {
-    notifyResultUnlessVisible(
-      context,
-      topologyId,
-      (await confirmAndRunProposal(context, proposal, t('Replace'), progressTitle)).summary,
-    );
+    context.notify((await confirmAndRunProposal(context, proposal, t('Replace'), progressTitle)).summary);
   } finally {
     // The previous data may have been kept as a backup.
     await context.monitor.relistAfterOperation();
@@ -167,9 +161,7 @@ async function restoreAsNewTopology(context: CommandContext, backup: Backup): Pr
   const name = await inputBox({
     title: t('New topology from the backup "{0}"', backup.name),
     prompt: t('Enter a name for the topology. Its containers, network and volumes are named after it.'),
-    value: takenNames.includes(backup.topology.name)
-      ? `${backup.topology.name}-restored`
-      : backup.topology.name,
+    value: findFreeTopologyName(backup.topology.name, takenNames, '-restored'),
     validateInput: (input) => validationError(topologyNameProblem(input.trim(), takenNames)),
   });
   const { run } = await proposeRestoreAsNewTopology(context, name.trim(), backup);
@@ -365,7 +357,7 @@ export const importDataCommand: CommandHandler = async (baseContext, args) => {
     await queryAndWaitForDataLoading(context, topology.id, 'restore'),
     paths,
   );
-  await confirmAndReplaceData(context, topology.id, proposal, t('Importing data into {0}', topology.name));
+  await confirmAndReplaceData(context, proposal, t('Importing data into {0}', topology.name));
 };
 
 /** In remote windows, the file dialog can select only one file, but an exported cluster has one for each shard. */

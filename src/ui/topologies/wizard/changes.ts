@@ -24,21 +24,29 @@ function settingRows(spec: Spec): WizardOptionRow<SettingId>[] {
 const needsNewTopology = ({ shape }: Spec, id: SettingId): boolean =>
   id === 'tls' || id === 'masterName' || (id === 'clients' && shape === 'sentinel');
 
+export interface SettingChanges {
+  /** The fields that the user entered; null for those that were cleared. */
+  readonly fields: TopologyFields;
+  /** The spec with those fields. */
+  readonly spec: Spec;
+}
+
 /**
  * Lets the user edit the settings of an existing topology, with the wizard's questions.
  * @param firstField the field to ask for before the list is shown
- * @returns the fields that the user entered; null for those that were cleared
+ * @param earlierChanges what the user entered for an attempt that failed
  * @throws Cancelled
  */
 export async function askForSettingChanges(
   context: WizardContext,
   currentSpec: Spec,
   firstField: unknown,
-): Promise<TopologyFields> {
+  earlierChanges?: SettingChanges,
+): Promise<SettingChanges> {
   const title = t('Change the settings of {0}', currentSpec.name);
-  let draft: WizardDraft = { spec: currentSpec, password: undefined };
+  let draft: WizardDraft = { spec: earlierChanges?.spec ?? currentSpec, password: undefined };
   // A value that is only confirmed counts too: a node may have been given another one by hand.
-  const answeredFields = new Set<string>();
+  const answeredFields = new Set(Object.keys(earlierChanges?.fields ?? {}));
   const settingsMenuStep: PromptStep<WizardDraft> = async (prompt) => {
     const pickSetting = (): Promise<SettingId | 'review' | undefined> => {
       const reviewItem: PromptChoice<'review'> = {
@@ -69,7 +77,8 @@ export async function askForSettingChanges(
   };
   await runPromptSteps({ title }, [settingsMenuStep], draft);
   const values: TopologyFields = { clients: 'containers', ...draft.spec };
-  return Object.fromEntries([...answeredFields].map((field) => [field, values[field] ?? null]));
+  const fields = Object.fromEntries([...answeredFields].map((field) => [field, values[field] ?? null]));
+  return { fields, spec: draft.spec };
 }
 
 function settingItems(currentSpec: Spec, editedSpec: Spec): PromptChoice<SettingId>[] {

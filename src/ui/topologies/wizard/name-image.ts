@@ -7,7 +7,7 @@ import {
 import { text } from '../../../core/model/text';
 import {
   EXAMPLE_PRIVATE_IMAGE,
-  findFreeName,
+  findFreeTopologyName,
   imageProblem,
   topologyNameProblem,
 } from '../../../core/model/validate-spec';
@@ -36,7 +36,7 @@ export function topologyNameStep(context: WizardContext): PromptStep<WizardDraft
 function nameProblemWithSuggestion(name: string, takenNames: readonly string[]) {
   const reason = topologyNameProblem(name, takenNames);
   return reason && takenNames.includes(name)
-    ? text('{0} The name {1} is available.', reason, findFreeName(name, takenNames))
+    ? text('{0} The name {1} is available.', reason, findFreeTopologyName(name, takenNames))
     : reason;
 }
 

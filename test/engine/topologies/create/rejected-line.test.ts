@@ -12,5 +12,5 @@ test('a creation that fails at a misspelled line names the line and the setting 
   const failure: unknown = await fixture.create(spec).catch((error: unknown) => error);
   if (!(failure instanceof RejectedConfigLineFailure)) throw new Error(`another outcome: ${String(failure)}`);
   expect(render(failure.what)).toContain('“maxmemory-polcy allkeys-lru”');
-  expect(failure.next && render(failure.next)).toBe('Did you mean “maxmemory-policy”?');
+  expect(render(failure.what)).toContain('Did you mean “maxmemory-policy”?');
 });

@@ -384,3 +384,12 @@ test.each(['No password', 'Generate a password'])(
     expect((await done)?.machines).toEqual(['two']);
   },
 );
+
+test('text that is typed in the summary filters none of its rows away', async () => {
+  const done = run();
+  (await next()).enter();
+  const summary = await next();
+  for (const item of summary.items) expect(item).toHaveProperty('alwaysShow', true);
+  summary.enter();
+  await done;
+});

@@ -27,7 +27,7 @@ import {
   confirmInDialog,
   runWithProgressAndLossPrompt,
 } from '../core/dialogs/confirm';
-import { pickNodes, pickTopology } from '../core/dialogs/pick';
+import { pickerFor, pickNodes, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, localizeAndJoin, t } from '../core/localize';
@@ -119,12 +119,15 @@ export const finishAdditionCommand: CommandHandler = async (baseContext, args) =
   const joiningNodes = topologiesOfAllEngines(baseContext.monitor).flatMap(({ topology }) =>
     (topology.joiningNodes ?? []).map((node) => ({ topology, node })),
   );
-  const [match] =
+  const matches =
     typeof id === 'string'
       ? joiningNodes.filter(({ topology, node }) => topology.id === id || node.id === id)
       : sortSelectedFirst(joiningNodes, ({ node }) => isSelectedInTree(node.id));
-  if (!match) throw new Failure(text('There are no partly added nodes.'));
-  const { topology, node } = match;
+  if (matches.length === 0) throw new Failure(text('There are no partly added nodes.'));
+  const { topology, node } = await pickerFor(args)(
+    matches.map((match) => ({ ...match, label: match.node.name })),
+    { placeHolder: t('Select a node to finish adding') },
+  );
   const context = baseContext.contextForEngineOf(node.id);
   const remarks = await withNotificationProgress(context.log, t('Adding {0}', node.name), true, (operation) =>
     resumeNodeAddition(context, topology, node, operation),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { causeOptionsOf, Failure, ignoreErrors, isInstanceOf } from '../../core/model/failure';
+import { causeOptionsOf, errorMessage, Failure, ignoreErrors, isInstanceOf } from '../../core/model/failure';
 import {
   type AtomicMigrationJob,
   type AtomicMigrationState,
@@ -29,6 +29,7 @@ import {
   losesRejectedMigrationKeys,
   parseClusterMigrationStatus,
 } from './plans/migration-method';
+import { describeInterruption, unresponsiveNodeOf } from './unresponsive-node';
 
 const POLL_INTERVAL_MS = 20;
 
@@ -110,10 +111,16 @@ async function runJob(job: AtomicMoveBatch, migration: MigrationContext): Promis
     const states = await runJobAndVerifyKeys(job, remaining, migration);
     const source = nodes.nodeById(remaining[0]?.from ?? '');
     const failedState = states.find((s) => s.state === 'failed');
+    const failedPart = remaining[states.findIndex((s) => s.state === 'failed')];
     remaining = remaining.filter((_, i) => states[i]?.state !== 'done');
-    if (failedState?.state === 'failed') {
+    if (failedState && failedPart) {
       counter.addRemark(
-        text('{0} aborted the atomic migration ({1}): continuing key by key', source.name, failedState.why),
+        text(
+          'The atomic migration from {0} to {1} failed ({2}): continuing key by key',
+          source.name,
+          nodes.nodeById(failedPart.to).name,
+          failedState.why,
+        ),
       );
       return remaining;
     }
@@ -222,7 +229,6 @@ async function startAndAwaitJob(
   { monitor, progressTracker: counter, control, nodePool: nodes, promotionBlockRecorder }: MigrationContext,
   findRejectingTarget: () => Promise<MigrationNode | undefined>,
 ): Promise<readonly AtomicMigrationState[]> {
-  const source = nodes.nodeById(parts[0]?.from ?? '');
   const guard = new SlotHandoverGuard(monitor, nodes, parts, promotionBlockRecorder, (remark) =>
     counter.addRemark(remark),
   );
@@ -254,7 +260,7 @@ async function startAndAwaitJob(
   } catch (error) {
     if (error instanceof Failure) throw error;
     if (error instanceof ServerError) return parts.map(() => ({ state: 'failed', why: error.message }));
-    throw sourceLostFailure(source, error);
+    throw interruptedJobFailure(error);
   } finally {
     for (const part of parts) counter.endSlots(part.from, part.to, slotsOf(part), false);
   }
@@ -264,8 +270,8 @@ const slotsOf = ({ slots }: SlotMoveWithKeyCounts) => slots.map(({ slot }) => sl
 
 const rangeArgs = (move: SlotMoveWithKeyCounts): string[] => toSlotRanges(slotsOf(move)).flat().map(String);
 
-const sourceLostFailure = (source: MigrationNode, cause: unknown) =>
-  new Failure(text('{0} stopped responding while its keys were migrated', source.name), {
+const interruptedJobFailure = (cause: unknown) =>
+  new Failure(describeInterruption(cause), {
     ...causeOptionsOf(cause),
     next: text('The servers may finish the migration by themselves. If not, the slots stay where they were.'),
     remedies: ['retry', 'showLog'],
@@ -466,9 +472,14 @@ async function resolveJobState(
     )?.status;
     if (targetState?.state === 'running' && !isOverdue) return targetState;
     return (await ownsAnySlot(target, [slot], REPLY_TIMEOUT_MS)) ? { state: 'done' } : sourceState;
-  } catch {
+  } catch (error) {
     // Retried for a while. If the target stays silent, the source has not heard from it either.
-    return isOverdue ? sourceState : { state: 'running' };
+    if (!isOverdue) return { state: 'running' };
+    if (sourceState.state !== 'failed') return sourceState;
+    const targetProblem = unresponsiveNodeOf(error)
+      ? `${target.name} is not responding`
+      : `the state of ${target.name} could not be read: ${errorMessage(error)}`;
+    return { state: 'failed', why: `${sourceState.why}; ${targetProblem}` };
   }
 }
 

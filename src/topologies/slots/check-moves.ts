@@ -21,6 +21,7 @@ import {
 } from './plans/migration-method';
 import { NON_KEY_DATA_LOSS_ADVICE, type NonKeyDataPlan } from './plans/plan-non-key-data';
 import { COMPACTION_RULE_LOSS_ADVICE, describeCompactionRuleLoss } from './time-series-rules';
+import { rethrowWithUnresponsiveNode } from './unresponsive-node';
 
 /** Checks that slots can move without a loss, and moves none. @throws LossNotAcceptedFailure, Failure, Cancelled */
 export async function checkSlotMoves(
@@ -43,9 +44,9 @@ export async function checkNonKeyDataPreserved(
   { monitor, topology, operation }: TopologyOperationScope<RedisServerAccess>,
   removedNodes: readonly { readonly id: string }[],
 ): Promise<void> {
-  await preserveNonKeyData(monitor, topology, removedNodes, operation, 'check').catch(
-    rethrowAsFailure(text('{0} could not be checked', topology.name)),
-  );
+  await preserveNonKeyData(monitor, topology, removedNodes, operation, 'check')
+    .catch(rethrowAsFailure(text('{0} could not be checked', topology.name)))
+    .catch(rethrowWithUnresponsiveNode);
 }
 
 /**

@@ -46,6 +46,7 @@ import {
   type SlotClosingPlan,
 } from './plans/open-migration';
 import { allKeysIn } from './target-limits';
+import { withUnresponsiveNode } from './unresponsive-node';
 
 /**
  * Commands sent by a process that has just died may be executed after the first check (Valkey delays a SETSLOT until
@@ -278,7 +279,7 @@ async function undoMoves(
     migration.progressTracker.addRemark(
       text(
         'Keys that had already moved were moved back directly, because the migration could not be finished first: {0}',
-        errorMessage(error),
+        errorMessage(withUnresponsiveNode(error)),
       ),
     );
     for (const move of partlyMovedSlots) await reverseMigration(migration, move);

@@ -11,6 +11,7 @@ import { timeLimits } from '../../core/time-limits';
 import { retryableFailure } from '../nodes/server-errors';
 import type { MigrationNode } from './migration-node';
 import type { SlotWithKeyCount } from './plans/migration-method';
+import { withUnresponsiveNode } from './unresponsive-node';
 
 /** Number of keys that a node has in each slot, whether it owns the slot or not. @throws Failure naming the node */
 export const countNodeKeysInSlots = async (
@@ -25,7 +26,7 @@ export async function countNodeSlotKeysByDatabase(
 ): Promise<SlotKeyCountsByDatabase> {
   return countSlotKeysByDatabase(node.controlConnection, slots, timeLimits.slowReply).catch(
     (error: unknown) => {
-      throw retryableFailure(text('{0} did not return key counts', node.name), error);
+      throw withUnresponsiveNode(retryableFailure(text('{0} did not return key counts', node.name), error));
     },
   );
 }

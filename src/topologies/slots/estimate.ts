@@ -17,6 +17,7 @@ import { countKeysOfMoves, totalKeysOf } from './count-keys';
 import { estimateMoveBytes } from './measure-slots';
 import { ownerLookupViaMonitor } from './migration-node';
 import { describeSlotMovesProblem } from './plans/moves';
+import { withUnresponsiveNode } from './unresponsive-node';
 
 /**
  * Estimates a migration: the keys as counted by their owners, their size, and the method that would be used.
@@ -40,7 +41,9 @@ export async function estimateMigration(
       const totalKeys = pollResult?.kind === 'data' ? pollResult.server.keyCount : 0;
       return estimateMoveBytes(await monitor.connectionTo(move.from), move, totalKeys).catch(
         (error: unknown) => {
-          throw new Failure(text('{0} is not responding', name), causeOptionsOf(error));
+          throw withUnresponsiveNode(
+            new Failure(text('{0} could not be checked', name), causeOptionsOf(error)),
+          );
         },
       );
     }),

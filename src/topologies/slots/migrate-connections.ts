@@ -1,15 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import {
   type BytesReply,
   ConnectionLostError,
+  NoReplyError,
   type RedisCommand,
   type ServerError,
 } from '../../core/redis/reply';
 import { retryableFailure } from '../nodes/server-errors';
 import { MAX_RESENDS, type MigrationNode } from './migration-node';
 import type { MigrateKeyCountTuner, MigrationPace } from './plans/migration-method';
+import { describeInterruption } from './unresponsive-node';
 
 type Replies = readonly (BytesReply | ServerError)[];
 
@@ -91,12 +92,8 @@ export class MigrateCommandPool {
       call.resolve(replies);
       return busyMs;
     } catch (error) {
-      call.reject(
-        retryableFailure(
-          text('{0} stopped responding while its keys were migrated', this.source.name),
-          error,
-        ),
-      );
+      if (error instanceof NoReplyError) error.node ??= this.source.name;
+      call.reject(retryableFailure(describeInterruption(error), error));
       return 0;
     }
   }

@@ -40,6 +40,7 @@ import { KeysMissingFailure, MovedKeyVerifier } from './moved-key-verifier';
 import type { SourceAndTarget } from './plans/migration-method';
 import { describeUnconfirmedMove, movesOfSlots } from './plans/moves';
 import { UnconfirmedKeys } from './unconfirmed-keys';
+import { unresponsiveNodeOf, withUnresponsiveNode } from './unresponsive-node';
 
 const PROGRESS_INTERVAL_MS = 250;
 
@@ -117,9 +118,11 @@ export function runMigration(
       const evictions = areKeysVerified ? [] : await memoryGuard.evictionsSoFar();
       const warnings = [...evictions, ...lateKeyWarnings(unconfirmedKeys)];
       const lockLoss = await detectLockLoss(migration, error);
-      throw lockLoss
-        ? await withOpenSlotsAdvice(migration, lockLoss, warnings)
-        : unfinishedMigrationFailure(error, counter.openSlotCount, warnings);
+      if (lockLoss) throw await withOpenSlotsAdvice(migration, lockLoss, warnings);
+      // The message leaves out the socket error.
+      if (unresponsiveNodeOf(error))
+        monitor.log.warn(`slot migration of ${topology.name}: ${errorMessage(error)}`);
+      throw withUnresponsiveNode(unfinishedMigrationFailure(error, counter.openSlotCount, warnings));
     } finally {
       clearInterval(progressTimer);
       reportProgress(counter.progress(control));
@@ -226,11 +229,18 @@ async function checkEvictions({ memoryGuard, progressTracker: counter }: Migrati
 /** The period over which rates are averaged. */
 const RATE_WINDOW_DURATION_MS = 3000;
 
+/**
+ * A migration starts slowly: its first batches are small, and each has a fixed cost. So its rate predicts nothing until
+ * the keys of the rate's period amount to this share of those that are left, or keys have been moving for this long.
+ */
+const MIN_KEY_SHARE_FOR_ESTIMATE = 0.25;
+const MIN_MOVING_TIME_FOR_ESTIMATE_MS = 5000;
+
 /** More remarks would be noise. */
 const MAX_REMARKS = 20;
 
 /** Progress of a migration: what is done, which slots are in progress, and remarks for the user. */
-class MigrationProgressTracker {
+export class MigrationProgressTracker {
   slotsDone = 0;
   keysDone = 0;
   readonly #startedAt: number;
@@ -239,6 +249,8 @@ class MigrationProgressTracker {
   /** The last move of each slot that has changed its owner. */
   readonly #completedMovesBySlot = new Map<number, SourceAndTarget>();
   readonly #samples: { at: number; keys: number }[] = [];
+  /** When the first keys moved, since the start or the last pause. */
+  #movingSince: number | undefined;
 
   constructor(
     public method: MigrationMethod,
@@ -283,9 +295,21 @@ class MigrationProgressTracker {
 
   progress(control: Pick<MigrationControl, 'isPaused' | 'signal'>): MigrationProgress {
     const state = control.signal.aborted ? 'cancelling' : control.isPaused ? 'paused' : 'running';
+    // A pause must not count as time in which keys moved slowly.
+    if (state === 'paused') {
+      this.#samples.length = 0;
+      this.#movingSince = undefined;
+    }
     const { keys, ms } = this.#sampleKeyRate();
+    if (keys > 0) this.#movingSince ??= this.now();
     this.keysTotal = Math.max(this.keysTotal, this.keysDone);
     const keysLeft = this.keysTotal - this.keysDone;
+    const isRateKnown =
+      this.#movingSince !== undefined &&
+      keys > 0 &&
+      ms >= 500 &&
+      (keys >= keysLeft * MIN_KEY_SHARE_FOR_ESTIMATE ||
+        this.now() - this.#movingSince >= MIN_MOVING_TIME_FOR_ESTIMATE_MS);
     return {
       state,
       method: this.method,
@@ -294,8 +318,7 @@ class MigrationProgressTracker {
       keysDone: this.keysDone,
       keysTotal: this.keysTotal,
       keysPerSecond: state === 'paused' || ms === 0 ? 0 : Math.round((keys * 1000) / ms),
-      // Estimated from the rate of keys; undefined while that is unknown or no keys are moving.
-      remainingMs: ms < 500 || keys <= 0 ? undefined : Math.round((keysLeft * ms) / keys),
+      remainingMs: isRateKnown ? Math.round((keysLeft * ms) / keys) : undefined,
       currentMoves: this.#currentMoves(),
       remarks: [...this.#remarks],
     };

@@ -14,6 +14,7 @@ import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/read-only-c
 import {
   type BytesReply,
   ConnectionLostError,
+  NoReplyError,
   type RedisCommand,
   type RedisReply,
   ServerError,
@@ -23,6 +24,7 @@ import type { ConnectedServer } from '../nodes/keyspace';
 import { rethrowAsFailure } from '../nodes/server-errors';
 import { awaitAllThenThrow } from '../nodes/wait';
 import { FAST_MIGRATION_PACE } from './plans/migration-method';
+import { rethrowWithUnresponsiveNode } from './unresponsive-node';
 
 /**
  * Connections for calls that move keys: as many as the fastest pace uses, since the server executes them one at a time
@@ -73,7 +75,9 @@ export async function checkWithMigrationNodes<T>(
   check: (nodes: MigrationNodePool) => Promise<T>,
 ): Promise<T> {
   using nodes = new MigrationNodePool(monitor, topology);
-  return await check(nodes).catch(rethrowAsFailure(text('{0} could not be checked', topology.name)));
+  return await check(nodes)
+    .catch(rethrowAsFailure(text('{0} could not be checked', topology.name)))
+    .catch(rethrowWithUnresponsiveNode);
 }
 
 /** The masters taking part in a migration. Each is set up once, connects on first use, and all are closed at the end. */
@@ -289,11 +293,14 @@ export const MAX_RESENDS = 5;
  * sends again what is safe to repeat.
  */
 class ControlConnection extends NodeConnection {
+  readonly #nodeName: string;
+
   constructor(
     target: ServerTarget,
     private readonly assertLockHeld: () => Promise<void>,
   ) {
     super(target);
+    this.#nodeName = target.name;
   }
 
   override run(args: readonly string[], timeoutMs = timeLimits.stalledReply): Promise<RedisReply> {
@@ -323,6 +330,7 @@ class ControlConnection extends NodeConnection {
       try {
         return await send();
       } catch (error) {
+        if (error instanceof NoReplyError) error.node ??= this.#nodeName;
         if (!(error instanceof ConnectionLostError) || resendCount === MAX_RESENDS) throw error;
         const writeCommands = commands.filter((command) => !isReadOnlyCommand(command));
         if (!writeCommands.every((command) => IDEMPOTENT_COMMAND_PATTERN.test(commandPrefixOf(command))))

@@ -206,7 +206,9 @@ test('if a server refuses an atomic migration, slots move key by key, and a rema
   );
   expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50 });
   expect(result.remarks.map((remark) => render(remark))).toEqual([
-    expect.stringMatching(/aborted the atomic migration \(NOPERM .*\): continuing key by key$/),
+    expect.stringMatching(
+      /^The atomic migration from \S+ to \S+ failed \(NOPERM .*\): continuing key by key$/,
+    ),
   ]);
   expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
 });

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { NoRouteError } from '../../../../src/core/redis/dial';
 import { ServerError } from '../../../../src/core/redis/reply';
 import { createValkeyMigrationJobs } from '../../../../src/topologies/slots/atomic';
 import type { SlotMoveWithKeyCounts } from '../../../../src/topologies/slots/count-keys';
@@ -20,6 +21,7 @@ function between(atSource: string | undefined, atTarget: () => string | undefine
   const site = (id: string, list: () => unknown) =>
     ({
       id,
+      name: id,
       clusterId: id.toUpperCase(),
       controlConnection: {
         runAllSettled: async () => [list(), new ServerError('ERR No migrations ongoing')],
@@ -95,4 +97,20 @@ test('the source’s state counts if the job also ended on the target, is unknow
   expect(await look()).toEqual([{ state: 'running' }]);
   vi.advanceTimersByTime(3100);
   expect(await look()).toEqual([{ state: 'cancelled' }]);
+});
+
+test.each([
+  [new NoRouteError('b', []), 'b is not responding'],
+  [new ServerError('NOPERM no'), 'the state of b could not be read: NOPERM no'],
+])('a job whose target cannot be asked fails after a while, and says why: %s', async (error, why) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const look = await looked(
+    between('failed', () => {
+      throw error;
+    }),
+  );
+  expect(await look()).toEqual([{ state: 'running' }]);
+  vi.advanceTimersByTime(3100);
+  expect(await look()).toEqual([{ state: 'failed', why: expect.stringContaining(why) }]);
 });

@@ -194,9 +194,10 @@ export type SlotMoveForm = (typeof SLOT_MOVE_FORMS)[number];
 
 /**
  * The view that a command asks a dashboard to open: a form, optionally with a node selected, a drill report, the
- * console or a node.
+ * console, a node, or the topology instead of an open report.
  */
 export type RequestedDashboardView =
+  | { readonly closesReport: true }
   | { readonly form: SlotMoveForm; readonly node?: string }
   /** The drill, identified by the time its fault began. */
   | { readonly drillFaultAt: number }
@@ -224,6 +225,7 @@ const isUpdatedNode = objectWith({
 const isFinding = objectWith({ id: isString, what: isRecord, evidence: Array.isArray, remedy: isRecord });
 
 const REQUESTED_VIEW_GUARDS: readonly Guard[] = [
+  objectWith({ closesReport: (value) => value === true }),
   objectWith({ form: oneOf(SLOT_MOVE_FORMS), node: optional(isString) }),
   objectWith({ drillFaultAt: isNumber }),
   objectWith({ consoleNodeId: isString }),

@@ -1,4 +1,5 @@
 import './page.css';
+import { isRunningOrPaused } from '../src/core/model/node-presence';
 import type { NodeSnapshot } from '../src/core/model/snapshot';
 import type { MessageToExtension } from '../src/protocol';
 import {
@@ -174,7 +175,7 @@ const pageActions: PageActions = {
     setView({ ...view, asTable });
     vscodeApi.postMessage({ kind: 'showTable', asTable });
   },
-  runCommand: (call) => void runningActions.start(call),
+  runCommand: (call) => void runningActions.start(call, view.drill),
   callExtension: (question) => extensionCalls.request(question),
   redraw() {
     persistState();
@@ -201,6 +202,12 @@ function showNodeDetails(id: string): void {
   if (currentSlotMoveDraft()) closeSlotMoveForm(() => {});
   setView({ ...view, sidePanel: { kind: 'node', id }, ...followTreeSelection(id), drill: undefined });
   scrollIntoViewIfHidden(root.querySelector('.side-panel .node-name'));
+}
+
+function closeReport(): void {
+  if (view.drill === undefined) return;
+  setView({ ...view, drill: undefined });
+  scrollTo(0, 0);
 }
 
 function setView(newView: ViewState): void {
@@ -264,7 +271,8 @@ function onMessage(message: MessageToPage): void {
     return;
   }
   if (message.kind === 'open') {
-    if ('drillFaultAt' in message) pageActions.showReport(message.drillFaultAt);
+    if ('closesReport' in message) closeReport();
+    else if ('drillFaultAt' in message) pageActions.showReport(message.drillFaultAt);
     else if ('consoleNodeId' in message) {
       pageActions.setConsoleNode(message.consoleNodeId);
       if (state.kind === 'shown' && isCurrentMaster(message.consoleNodeId, state.snapshot))
@@ -274,16 +282,8 @@ function onMessage(message: MessageToPage): void {
     else openSlotMoveForm(message.form, message.node);
   }
   // Whoever starts a drill from a report wants to watch it.
-  if (
-    message.kind === 'drill' &&
-    message.drill?.stage &&
-    state.kind === 'shown' &&
-    !state.runningDrill &&
-    view.drill !== undefined
-  ) {
-    setView({ ...view, drill: undefined });
-    scrollTo(0, 0);
-  }
+  if (message.kind === 'drill' && message.drill?.stage && state.kind === 'shown' && !state.runningDrill)
+    closeReport();
   if (message.kind === 'console') consoleModel.applyUpdate(message);
   if (message.kind === 'hydrate') setTranslations(message.translations);
   if (
@@ -298,7 +298,13 @@ function onMessage(message: MessageToPage): void {
     return;
   }
   if (nextState.kind !== 'loading') clearTimeout(hydrationTimer);
+  const hasStoppedOrStarted =
+    state.kind === 'shown' &&
+    nextState.kind === 'shown' &&
+    state.snapshot.nodes.some(isRunningOrPaused) !== nextState.snapshot.nodes.some(isRunningOrPaused);
   state = nextState;
+  // A report would hide that the whole topology has stopped or started.
+  if (hasStoppedOrStarted) closeReport();
   if (message.kind === 'hydrate') persistState();
   render();
   if (message.kind === 'hydrate') markFirstPaint();
@@ -322,7 +328,7 @@ function pageContent(): readonly VNodeChild[] {
     state,
     autoOpensConsole ? { ...view, isConsoleOpen: true } : view,
     consoleModel,
-    (owner) => runningActions.actionOf(owner),
+    (owner) => runningActions.actionOf(owner, view.drill),
     pageActions,
   );
   if (context.consoleNode && context.consoleNode.id !== view.consoleNode) {

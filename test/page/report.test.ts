@@ -223,7 +223,7 @@ test('a failed script is reported although clients never waited, and Run Again r
   await o.close();
 });
 
-test('an open report is restored after a reload, and closes if its drill is no longer in the activity', async () => {
+test('an open report is restored when its tab is shown again, and closes if its drill is no longer in the activity', async () => {
   const kept = { topologyId: 'sessions', drill: sentinelDrill.at };
   const o = await open({ kept });
   await o.show(sentinel(), {}, { activity: drills });
@@ -349,5 +349,36 @@ test('the recommendation leads to the setting that clients waited for', async ()
     expect(call).toMatchObject({ action: 'changeSettings', setting });
     await o.send({ kind: 'reply', id: call?.id, result: { ok: true } });
   }
+  await o.close();
+});
+
+test('a report closes on request, and when the topology stops or starts', async () => {
+  const o = await open();
+  const running = sentinel();
+  const allStopped = running.nodes.reduce((all, { name }) => withNode(all, name, stopped), running);
+  await o.show(running, {}, { activity: drills });
+  for (const close of [
+    () => o.send({ kind: 'open', closesReport: true }),
+    () => o.show(allStopped, {}, { activity: drills }),
+    () => o.show(running, {}, { activity: drills }),
+  ]) {
+    await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
+    expect(await report(o).count()).toBe(1);
+    await close();
+    expect(await report(o).count()).toBe(0);
+  }
+  await o.close();
+});
+
+test('the error of an earlier drill is not shown on the report of the next', async () => {
+  const o = await open(NO_CONSOLE);
+  const nextDrill = { ...sentinelDrill, at: sentinelDrill.at + 60_000 };
+  await o.show(sentinel(), {}, { activity: [drilled(sentinelDrill), { ...drilled(nextDrill), id: 'next' }] });
+  await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
+  await button(report(o), 'Run Again').click();
+  await o.send({ kind: 'reply', id: 1, result: { ok: false, message: 'The engine is busy' } });
+  await expect.poll(() => report(o).textContent()).toContain('The engine is busy');
+  await o.send({ kind: 'open', drillFaultAt: nextDrill.at });
+  expect(await report(o).textContent()).not.toContain('The engine is busy');
   await o.close();
 });

@@ -12,6 +12,8 @@ export type RunningAction =
       readonly kind: 'failed';
       readonly action: PageCommandCall['action'];
       readonly message: string;
+      /** Identifies the report that was open when the action began. */
+      readonly reportTime: number | undefined;
       readonly dismiss: () => void;
       readonly remedies: readonly { readonly title: string; readonly run: () => void }[];
     };
@@ -45,12 +47,19 @@ export class RunningActions {
     private readonly onChange: () => void,
   ) {}
 
-  /** @param owner a node's id, 'report' for reports, or empty for the topology */
-  actionOf(owner = ''): RunningAction | undefined {
-    return this.actionsByOwner.get(owner);
+  /**
+   * @param owner a node's id, 'report' for reports, or empty for the topology
+   * @param reportTime identifies the open report, on which a failure from elsewhere would read as its own
+   */
+  actionOf(owner = '', reportTime?: number): RunningAction | undefined {
+    const action = this.actionsByOwner.get(owner);
+    const hasFailedElsewhere =
+      reportTime !== undefined && action?.kind === 'failed' && action.reportTime !== reportTime;
+    return hasFailedElsewhere ? undefined : action;
   }
 
-  async start(call: PageCommandCall): Promise<void> {
+  /** @param reportTime identifies the open report */
+  async start(call: PageCommandCall, reportTime?: number): Promise<void> {
     const key = call.name === 'node' ? call.node : call.name === 'report' ? 'report' : '';
     const isOwnerIdle = this.actionsByOwner.get(key)?.kind !== 'running';
     if (!isOwnerIdle && !LOCK_FREE_ACTIONS.has(call.action)) return;
@@ -79,6 +88,7 @@ export class RunningActions {
         kind: 'failed',
         action: call.action,
         message,
+        reportTime,
         remedies,
         dismiss: close,
       };

@@ -13,6 +13,7 @@ import { COMMANDS } from '../commands';
 import { revealProblemCause } from '../compose/fix-files';
 import type { CommandContext } from '../core/command-context';
 import { failureSentence, localize } from '../core/localize';
+import { manualButtons } from '../core/manual-links';
 import { remedyButtons, runCommandReportingErrors } from '../core/run-command';
 import { copyDrillReport, saveDrillReport } from '../drills/drill';
 import { runConsoleCall } from '../learn/console-calls';
@@ -35,7 +36,8 @@ export const runPageCall = (
       const remedies = remedyButtons(context, failure.remedies, {
         topologyOrNodeId: failure.remedyTargetId ?? topologyId,
       });
-      throw new PageFailure(failureSentence(failure), remedies);
+      const message = failureSentence(failure);
+      throw new PageFailure(message, [...remedies, ...manualButtons(message)]);
     }),
   );
 

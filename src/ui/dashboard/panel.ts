@@ -28,6 +28,7 @@ import type { NotificationButton } from '../core/notice';
 import { DashboardDrillSelector } from '../drills/dashboard-drill';
 import { exerciseStepStatuses } from '../learn/step-statuses';
 import { DashboardMessageFeed, type PageDataSources } from './page-feed';
+import { PageLoadWatchdog } from './page-load-watchdog';
 import { DashboardUpdateThrottle } from './update-throttle';
 
 /** The keys in the workspace's storage. */
@@ -46,6 +47,10 @@ export interface DashboardPanelOptions {
   /** @throws PageFailure, Cancelled */
   readonly runPageCall: (topologyId: string, call: TopologyPageCall) => Promise<unknown>;
   readonly dataSources: PageDataSources;
+  /** Opens a new panel in place of this one, whose page does not load. */
+  readonly replacePanel: (failedLoadCount: number, pendingView: RequestedDashboardView | undefined) => void;
+  /** How often the page has failed to load in the panels that this one replaces. */
+  readonly failedLoadCount: number;
 }
 
 /** A failure as a page shows it: one message, and the same remedies as in a notification. */
@@ -69,6 +74,7 @@ export class DashboardPanel implements vscode.Disposable {
   readonly #clientAccess: ClientAccessWatch;
   readonly #drill: DashboardDrillSelector;
   readonly #logRejectedMessage: (message: string) => void;
+  readonly #loadWatchdog: PageLoadWatchdog;
   readonly #subscriptions: vscode.Disposable[];
   /** Calls in progress by id, each with the timer that tells the page so. */
   readonly #heartbeatTimersByCallId = new Map<number, NodeJS.Timeout>();
@@ -99,6 +105,7 @@ export class DashboardPanel implements vscode.Disposable {
     this.#clientAccess = new ClientAccessWatch(options.monitor, () => this.#scheduleUpdate());
     this.#drill = new DashboardDrillSelector(options.monitor.store, topologyId);
     this.#logRejectedMessage = createRejectedMessageLogger(options.log, options.monitor.now);
+    this.#loadWatchdog = new PageLoadWatchdog((count) => this.#onLoadTimeout(count), options.failedLoadCount);
     const unsubscribe = options.monitor.store.subscribe((change) => {
       if (change.kind !== 'topology' || change.id === topologyId) this.#scheduleUpdate();
     });
@@ -142,6 +149,12 @@ export class DashboardPanel implements vscode.Disposable {
     this.#scheduleUpdate();
   }
 
+  /** Makes the page show the topology instead of a report, unless another view has just been requested. */
+  closeReport(): void {
+    this.#pendingView ??= { closesReport: true };
+    this.#scheduleUpdate();
+  }
+
   /** Tells the page which node was selected in the tree. */
   selectNode(nodeId: string): void {
     this.#selectedNodeId = nodeId;
@@ -152,6 +165,7 @@ export class DashboardPanel implements vscode.Disposable {
   dispose(): void {
     this.#isDisposed = true;
     clearTimeout(this.#updateTimer);
+    this.#loadWatchdog.stop();
     this.#connectedPrograms.dispose();
     this.#clientAccess.dispose();
     for (const timer of this.#heartbeatTimersByCallId.values()) clearInterval(timer);
@@ -174,13 +188,30 @@ export class DashboardPanel implements vscode.Disposable {
     this.#isVisible = visible;
     this.#options.monitor.setViewing(this.#viewerId, visible ? this.#topologyId : undefined);
     if (visible) {
+      if (!this.#isPageReady) this.#loadWatchdog.start();
       this.#scheduleUpdate();
       return;
     }
+    this.#loadWatchdog.stop();
     this.#isPageReady = false;
     // VS Code reloads the page from this HTML when it is shown again, so it must not contain data that will be stale by
     // then.
     this.#loadPage([]);
+  }
+
+  /**
+   * New HTML keeps the tab and the page's state, so it is tried first. It does not help if VS Code's own frame around the
+   * page has not loaded; only a new panel gets a new frame.
+   */
+  #onLoadTimeout(failedLoadCount: number): void {
+    this.#options.log.warn(`panel ${this.#topologyId}: the page has not loaded; loading it again`);
+    if (failedLoadCount > 1) {
+      this.#options.replacePanel(failedLoadCount, this.#pendingView);
+      return;
+    }
+    this.#feed.reset();
+    this.#loadPage(this.#pendingMessages());
+    this.#loadWatchdog.start();
   }
 
   #loadPage(initialMessages: readonly MessageToPage[]): void {
@@ -255,6 +286,7 @@ export class DashboardPanel implements vscode.Disposable {
   }
 
   #onMessage(raw: unknown): void {
+    this.#loadWatchdog.onPageLoaded();
     const message = parseMessageToExtension(raw);
     if (!message) {
       this.#logRejectedMessage(

@@ -29,7 +29,10 @@ interface OpenPanel {
 
 /** The open dashboards, at most one per topology, including those that VS Code restores after a reload. */
 export class DashboardPanels implements vscode.Disposable {
-  readonly #sharedOptions: Omit<DashboardPanelOptions, keyof PanelBackend>;
+  readonly #sharedOptions: Pick<
+    DashboardPanelOptions,
+    'extensionUri' | 'workspaceState' | 'log' | 'runPageCall'
+  >;
   readonly #openPanels = new Map<string, OpenPanel>();
   readonly #serializerRegistration: vscode.Disposable;
   readonly #unsubscribe: () => void;
@@ -55,12 +58,9 @@ export class DashboardPanels implements vscode.Disposable {
   open(topologyId: string, view?: RequestedDashboardView, preserveFocus = false): void {
     const openPanel = this.#openPanels.get(topologyId);
     if (openPanel) openPanel.panel.reveal(undefined, preserveFocus);
-    else this.#create(topologyId, preserveFocus);
+    else this.#create(topologyId, { viewColumn: vscode.ViewColumn.Active, preserveFocus });
     if (view) this.#openPanels.get(topologyId)?.dashboard.showView(view);
-  }
-
-  isVisible(topologyId: string): boolean {
-    return this.#openPanels.get(topologyId)?.panel.visible ?? false;
+    else openPanel?.dashboard.closeReport();
   }
 
   /** If a row is a node, and its dashboard shows the details of another one, shows this one's instead. */
@@ -83,12 +83,15 @@ export class DashboardPanels implements vscode.Disposable {
     this.#openPanels.clear();
   }
 
-  #create(topologyId: string, preserveFocus: boolean): void {
+  #create(
+    topologyId: string,
+    showOptions: { readonly viewColumn: vscode.ViewColumn; readonly preserveFocus: boolean },
+    failedLoadCount = 0,
+  ): void {
     const backend = this.backends.backendOf(topologyId);
     const title = backend.monitor.store.get(topologyId)?.name ?? t('Topology');
-    const showOptions = { viewColumn: vscode.ViewColumn.Active, preserveFocus };
     const panel = vscode.window.createWebviewPanel(VIEW_TYPE, title, showOptions, WEBVIEW_OPTIONS);
-    this.#attach(panel, topologyId, backend);
+    this.#attach(panel, topologyId, backend, failedLoadCount);
   }
 
   async #restore(panel: vscode.WebviewPanel, state: unknown): Promise<void> {
@@ -112,6 +115,8 @@ export class DashboardPanels implements vscode.Disposable {
     }
     panel.webview.options = WEBVIEW_OPTIONS;
     this.#attach(panel, id, backend);
+    // The report of an earlier session would hide what has happened since.
+    if (isRecord(state) && state.drill !== undefined) this.#openPanels.get(id)?.dashboard.closeReport();
   }
 
   /**
@@ -128,13 +133,26 @@ export class DashboardPanels implements vscode.Disposable {
     }
   }
 
-  #attach(panel: vscode.WebviewPanel, topologyId: string, backend: PanelBackend): void {
+  #attach(panel: vscode.WebviewPanel, topologyId: string, backend: PanelBackend, failedLoadCount = 0): void {
     panel.iconPath = vscode.Uri.joinPath(this.#sharedOptions.extensionUri, 'media', 'icon.png');
-    const dashboard = new DashboardPanel(panel, topologyId, { ...this.#sharedOptions, ...backend });
     const detach = () => {
+      if (this.#openPanels.get(topologyId)?.panel !== panel) return;
       this.#openPanels.get(topologyId)?.disposables.dispose();
       this.#openPanels.delete(topologyId);
     };
+    const dashboard = new DashboardPanel(panel, topologyId, {
+      ...this.#sharedOptions,
+      ...backend,
+      failedLoadCount,
+      replacePanel: (count, pendingView) => {
+        detach();
+        // The user may be typing elsewhere. The old tab is closed last, because an empty editor group would close too.
+        const viewColumn = panel.viewColumn ?? vscode.ViewColumn.Active;
+        this.#create(topologyId, { viewColumn, preserveFocus: true }, count);
+        if (pendingView) this.#openPanels.get(topologyId)?.dashboard.showView(pendingView);
+        panel.dispose();
+      },
+    });
     const stopWatching = watchForReplacementTopology(
       backend.monitor.store,
       topologyId,

@@ -363,6 +363,7 @@ test('engine trouble is told with its cause', () => {
 test('the tab of a removed topology closes, but not one whose engine was switched', () => {
   const { panels, store } = setUp();
   panels.open('t1');
+  only(openedPanels).say({ kind: 'ready' });
   store.clear();
   store.setEngineStatus({ kind: 'ready', name: 'other', version: '1' });
   store.setTopologies([]);
@@ -372,4 +373,61 @@ test('the tab of a removed topology closes, but not one whose engine was switche
   store.setTopologies([]);
   vi.advanceTimersByTime(3000);
   expect(only(openedPanels).disposed).toBe(true);
+});
+
+test('a page that does not load gets new HTML, then new panels, and at last all the time it needs', () => {
+  const { panels } = setUp();
+  panels.open('t1', { drillFaultAt: 7 });
+  const first = only(openedPanels);
+  const { html } = first.webview;
+  vi.advanceTimersByTime(5000);
+  expect(only(openedPanels).webview.html).not.toBe(html);
+  expect(first.webview.html).toContain('hydrate');
+  vi.advanceTimersByTime(3_600_000);
+  expect(openedPanels.map(({ disposed }) => disposed)).toEqual([true, true, false]);
+  const last = only(openedPanels.slice(2));
+  last.say({ kind: 'ready' });
+  expect(last.sent.at(-1)).toEqual({ kind: 'open', drillFaultAt: 7 });
+  panels.open('t1');
+  expect(last.reveal).toHaveBeenCalledOnce();
+});
+
+test.each<[string, (panel: ReturnType<typeof fakePanel>) => void]>([
+  ['has loaded', (panel) => panel.say({ kind: 'ready' })],
+  ['is hidden', (panel) => panel.turn(false)],
+  ['is closed', (panel) => panel.dispose()],
+])('a page that %s is not loaded again', (_, act) => {
+  setUp().panels.open('t1');
+  const panel = only(openedPanels);
+  act(panel);
+  const { html } = panel.webview;
+  vi.advanceTimersByTime(3_600_000);
+  expect(only(openedPanels).webview.html).toBe(html);
+});
+
+test('a page that does not load when its tab is shown again is loaded again', () => {
+  setUp().panels.open('t1');
+  const panel = only(openedPanels);
+  panel.say({ kind: 'ready' });
+  panel.turn(false);
+  panel.turn(true);
+  const { html } = panel.webview;
+  vi.advanceTimersByTime(5000);
+  expect(panel.webview.html).not.toBe(html);
+});
+
+test('a reload of the window and Open Dashboard close a report, but switching tabs does not', async () => {
+  const { panels } = setUp();
+  const panel = fakePanel('orders');
+  const requestedViews = () => panel.sent.splice(0).filter(({ kind }) => kind === 'open');
+  await restoring.serializer?.deserializeWebviewPanel(panel, { topologyId: 't1', drill: 7 });
+  panel.say({ kind: 'ready' });
+  expect(requestedViews()).toEqual([{ kind: 'open', closesReport: true }]);
+  panel.turn(false);
+  panel.turn(true);
+  panel.say({ kind: 'ready' });
+  expect(requestedViews()).toEqual([]);
+  panels.open('t1');
+  vi.advanceTimersByTime(150);
+  expect(requestedViews()).toEqual([{ kind: 'open', closesReport: true }]);
 });

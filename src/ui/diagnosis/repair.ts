@@ -33,7 +33,6 @@ import { fixFilesCommand, offerPatch, warnOfNextStartProblems } from '../compose
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirmAndRunProposal } from '../core/dialogs/confirm';
 import { openDashboardButton, showInfoNotification } from '../core/dialogs/inform';
-import { isResultVisibleInDashboard } from '../core/dialogs/notices';
 import { pickTopology, pickTopologyToRead } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
@@ -174,8 +173,7 @@ export const repairFindingCommand: CommandHandler = async (baseContext, args) =>
 
 async function showRepairResult(context: CommandContext, result: RepairOutcome): Promise<void> {
   const dashboardButton = openDashboardButton(result.examinedTopology.id);
-  if (!result.isResolved || !isResultVisibleInDashboard(context, result.examinedTopology.id, result.summary))
-    context.notify(repairResultMessage(result), { buttons: result.isResolved ? [] : [dashboardButton] });
+  context.notify(repairResultMessage(result), { buttons: result.isResolved ? [] : [dashboardButton] });
   for (const remark of result.remarks) context.notify(remark, { buttons: [dashboardButton] });
   context.nextStartCache.set(
     result.examinedTopology.id,

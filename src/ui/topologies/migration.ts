@@ -24,7 +24,6 @@ import { planMoveBack, planRemainingMoves } from '../../topologies/slots/plans/m
 import { describeSlotMovesProblem } from '../../topologies/slots/plans/moves';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
-import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { chooseMigratingTopologyId, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
 import { ResumableFailure, runCommandReportingErrors } from '../core/run-command';
@@ -121,11 +120,7 @@ export async function startSlotMoves(
     const currentTopology = isRetry ? await waitForSlowNodes(attemptContext.monitor, topologyId) : topology;
     const remainingMoves = isRetry ? planRemainingMoves(currentTopology, moves) : moves;
     if (remainingMoves.length === 0)
-      return notifyResultUnlessVisible(
-        attemptContext,
-        topologyId,
-        text('All slots have reached their targets.'),
-      );
+      return attemptContext.notify(text('All slots have reached their targets.'));
     const { run } = proposeSlotMoves(attemptContext, currentTopology, remainingMoves, { method });
     await runMigrationWithProgress(
       attemptContext,
@@ -185,7 +180,6 @@ async function runMigrationWithProgress(
   });
   const summary =
     'summary' in result && !result.method ? result.summary : describeMigrationResult(result, topology.nodes);
-  if (result.remarks.length === 0) return notifyResultUnlessVisible(context, topology.id, summary);
   for (const message of [summary, ...result.remarks]) context.notify(message);
 }
 

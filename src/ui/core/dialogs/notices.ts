@@ -1,5 +1,4 @@
 /** One operation shows one notification: a command's notices are collected, and shown when the command ends. */
-import { render, type Text } from '../../../core/model/text';
 import type { CommandContext } from '../command-context';
 import type { Notice } from '../notice';
 import { showNotices } from './inform';
@@ -29,26 +28,4 @@ export function collectNotices(baseContext: CommandContext): {
       pendingNotices = undefined;
     },
   };
-}
-
-/** Entries about programs and nodes may follow that of the operation. */
-const MAX_SEARCHED_ENTRIES = 50;
-
-/**
- * Whether the user can see a result already: the dashboard is visible, and its activity lists the result as a success.
- */
-export function isResultVisibleInDashboard(
-  context: CommandContext,
-  topologyId: string,
-  result: Text,
-): boolean {
-  if (!context.isDashboardVisible(topologyId)) return false;
-  const entries = context.activity.latestEntries(topologyId, MAX_SEARCHED_ENTRIES);
-  const entry = entries.findLast(({ what }) => render(what) === render(result));
-  return entry?.severity === 'good' || entry?.severity === 'info';
-}
-
-/** Shows the result of an operation in a notification, unless the user can see it already. */
-export function notifyResultUnlessVisible(context: CommandContext, topologyId: string, result: Text): void {
-  if (!isResultVisibleInDashboard(context, topologyId, result)) context.notify(result);
 }

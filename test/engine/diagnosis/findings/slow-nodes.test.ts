@@ -102,5 +102,4 @@ test('after a rebalance has broken off, Try Again closes the open slots and fini
   await expectFourEqualShards(id);
 }, 600_000);
 
-const editor = (): CommandContext =>
-  ({ ...app, log: lab.monitor.log, notify: vi.fn(), isDashboardVisible: () => false }) as never;
+const editor = (): CommandContext => ({ ...app, log: lab.monitor.log, notify: vi.fn() }) as never;

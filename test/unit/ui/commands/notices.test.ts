@@ -3,7 +3,6 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { text } from '../../../../src/core/model/text';
 import type { CommandContext, CommandHandler } from '../../../../src/ui/core/command-context';
-import { notifyResultUnlessVisible } from '../../../../src/ui/core/dialogs/notices';
 import { runCommandReportingErrors } from '../../../../src/ui/core/run-command';
 import { notices } from '../../../fixtures/offline/fake-vscode';
 
@@ -14,28 +13,13 @@ beforeEach(() => {
 const ADDED = text('Added to {1}: {0}', 't-7006', 't');
 const shown = () => notices.map(({ message }) => message);
 
-function run(command: CommandHandler, { isVisible = false, activity = [] as object[] } = {}) {
+function run(command: CommandHandler) {
   const context = {
     log: silentLog,
     contextForEngineOf: () => context,
-    isDashboardVisible: (id: string) => isVisible && id === 't',
-    activity: { latestEntries: () => activity },
   } as unknown as CommandContext;
   return runCommandReportingErrors(context, 'redisTopologyLab.addShard', ['t'], command);
 }
-
-test.each([
-  ['a success in a visible activity', true, [{ what: ADDED, severity: 'good' }], []],
-  ['a success in a hidden activity', false, [{ what: ADDED, severity: 'good' }], ['Added to t: t-7006']],
-  ['a warning in a visible activity', true, [{ what: ADDED, severity: 'warning' }], ['Added to t: t-7006']],
-  ['a result that the activity lacks', true, [], ['Added to t: t-7006']],
-])(
-  '%s gives a notification unless the user already sees it as a success in the activity',
-  async (_, isVisible, activity, expected) => {
-    await run(async (context) => notifyResultUnlessVisible(context, 't', ADDED), { isVisible, activity });
-    expect(shown()).toEqual(expected);
-  },
-);
 
 test('all that a command tells is one notification, with each button once', async () => {
   const open = { title: 'Open', run: vi.fn() };
@@ -61,7 +45,7 @@ test.each([
     notify(text('Keys were evicted.'), { severity: 'warning' });
     throw error;
   };
-  await run(command, { isVisible: true });
+  await run(command);
   expect(shown()).toEqual([expect.stringMatching(expected)]);
 });
 

@@ -6,6 +6,7 @@ import { formatExactDuration } from '../../core/model/format';
 import type { DrillProgramRun, DrillReport } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, type TextArg, text } from '../../core/model/text';
+import { mastersOf } from '../../core/model/topology';
 import { selectNode } from '../../core/select-node';
 import { waitForPublishedPortsOrNotify } from '../../topologies/create/published-ports';
 import { sharedContainerWarnings } from '../../topologies/node-actions/node-consequences';
@@ -22,7 +23,7 @@ import {
   isDrillAboutPrograms,
   longestWaitMs,
 } from './drill-result';
-import type { DrillPlan } from './plan-drill';
+import { type DrillPlan, remarksForAnyMaster } from './plan-drill';
 import { planDrillOrThrow } from './prepare-drill';
 import { type DrillScope, executeDrill } from './run-drill';
 import type { Runbook } from './runbook';
@@ -120,7 +121,7 @@ export interface DrillProposalRequest {
   /** How long the user's programs get to come back, ms. */
   readonly holdMs?: number | undefined;
   readonly addProgramRun?: ProgramRunAttacher;
-  /** The name of the node in the confirmation question, if another node may be chosen later. */
+  /** What the confirmation calls the node, if that is only chosen later. */
   readonly victimName?: Text | undefined;
 }
 
@@ -146,15 +147,21 @@ export async function proposeDrill(
     runbook && fault === undefined ? 'none' : parseFaultName(fault ?? 'kill'),
     validateHoldMs(holdMs),
   );
+  const steps = runbook ? stepsWithScript(runbook, plan) : plan.steps;
+  // The plan's steps and expectation name its victim, which is only a stand-in if the node is chosen later.
+  const planRemarks = victimName
+    ? remarksForAnyMaster(topology, plan, victimName)
+    : [...plan.remarks, plan.expectedRecovery.expect];
+  const possibleVictims = victimName ? mastersOf(topology) : [victim];
+  const containerWarnings = possibleVictims.flatMap((one) => sharedContainerDrillWarnings(app.monitor, one));
   return {
     title: drillQuestion(plan, victimName),
     remarks: [
-      ...(plan.fault === 'none' ? [] : sharedContainerDrillWarnings(app.monitor, victim)),
-      ...plan.remarks,
-      plan.expectedRecovery.expect,
+      ...(plan.fault === 'none' ? [] : containerWarnings),
+      ...planRemarks,
       ...drillWarnings(plan, topology.name),
     ],
-    stepLines: runbook ? stepsWithScript(runbook, plan) : plan.steps,
+    stepLines: victimName ? [] : steps,
     run: (operation, report = operation.reportStep) =>
       runDrill(app, topology, plan, { ...operation, report, programSources, runbook }, finish),
   };

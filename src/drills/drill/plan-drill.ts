@@ -9,7 +9,7 @@ import { isMajority } from '../../core/model/sizes';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Persistence, sharesNetworkNamespace, type TopologyShape } from '../../core/model/spec';
-import { joinTexts, type Text, text } from '../../core/model/text';
+import { joinTexts, type Text, type TextArg, text } from '../../core/model/text';
 import { masterChosenBySentinels, observedRole, topologyStructure } from '../../core/model/topology';
 import { toNodeRef } from '../../topologies/failover/failover-plan';
 import { findBestSuccessor } from '../../topologies/failover/plan-failover';
@@ -107,7 +107,7 @@ export function planDrill(
   const maxFaultMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_TIMEOUT_MS : durationMs;
   const pausesInstead = faultDisconnectsNode(fault) && sharesNetworkNamespace(snapshot.spec);
   const remarks = [
-    ...(pausesInstead ? [pausedInsteadRemark(node)] : []),
+    ...(pausesInstead ? [pausedInsteadRemark(node.name)] : []),
     ...mastersToWrite.flatMap(memoryLimitRemarks),
   ];
   const expectation =
@@ -128,7 +128,17 @@ export function planDrill(
   return { ...plan, steps: describeSteps(plan) };
 }
 
-const pausedInsteadRemark = ({ name }: NodeSnapshot): Text =>
+/** The remarks of a plan whose victim only stands in for a master that is chosen later. */
+export const remarksForAnyMaster = (
+  snapshot: TopologySnapshot,
+  plan: DrillPlan,
+  victimName: Text,
+): Text[] => [
+  ...(plan.pausesInstead ? [pausedInsteadRemark(victimName)] : []),
+  ...writableMasters(snapshot).flatMap(memoryLimitRemarks),
+];
+
+const pausedInsteadRemark = (name: TextArg): Text =>
   text(
     'The nodes share one network, so {0} is paused instead of disconnected. To disconnect it, create the topology for clients in containers.',
     name,

@@ -55,9 +55,12 @@ export async function askForDrillChoice(
       const rows = fieldRows(context, currentChoice);
       const action = await prompt.pick({
         placeholder: startProblem
-          ? t('Your program did not get going. Select what to change')
+          ? t('Your program did not start using Redis. Select what to change')
           : t('Press Enter to start the drill, or select what to change'),
-        items: startDrillRow(context, currentChoice).then((row) => [row, ...rows]),
+        // Text that is typed by mistake must not empty the summary.
+        items: startDrillRow(context, currentChoice).then((startRow) =>
+          [startRow, ...rows].map((row) => ({ ...row, alwaysShow: true })),
+        ),
         isActive: (value) => value === startProblem?.suspectedField,
       });
       if (action === undefined) return undefined;

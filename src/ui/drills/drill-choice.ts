@@ -113,6 +113,10 @@ export const isVictimUndecided = (
   { program, victimId: victim }: DrillChoice,
 ): boolean => shape === 'cluster' && program !== undefined && victim === undefined;
 
+/** Settles which node is broken, so that the dialog and the drill do not each choose a master. @throws Failure */
+export const withVictimDecided = (topology: TopologySnapshot, choice: DrillChoice): DrillChoice =>
+  isVictimUndecided(topology, choice) ? choice : { ...choice, victimId: chosenVictim(topology, choice).id };
+
 /** Freezing comes first: most programs survive a crash, which closes their connections, but few a silent master. */
 export const offeredFaults = (topology: TopologySnapshot, choice: DrillChoice): Fault[] => [
   ...(choice.scriptPath ? (['none'] as const) : []),

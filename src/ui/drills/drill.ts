@@ -30,6 +30,7 @@ import {
   connectionChoiceOfEarlierDrill,
   type DrillChoice,
   defaultDrillChoice,
+  withVictimDecided,
 } from './drill-choice';
 import { lastFailedDrillChoice, runDrillWithUserProgram } from './drill-program';
 import { lastDrillScriptPath, runDrillWithScript } from './drill-script';
@@ -67,7 +68,7 @@ export const drillCommand: CommandHandler = async (baseContext, args) => {
 /** Repeats the drill of a program or script whose time is the second argument. Without one, it is the usual drill. */
 export const repeatProgramDrillCommand: CommandHandler = async (baseContext, args) => {
   const [, drillTime] = args;
-  if (typeof drillTime !== 'number') return drillCommand(baseContext, args.slice(0, 1));
+  if (typeof drillTime !== 'number') return drillCommand(baseContext, args);
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'switchable');
   const { activity, workspaceState } = context;
   const { id, shape } = topology;
@@ -139,11 +140,12 @@ async function startDrill(
   const { program, scriptPath: script } = choice;
   try {
     const topology = await context.monitor.queryNodesOrThrow(id);
+    const decided = withVictimDecided(topology, choice);
     const drillTime = program
-      ? await runDrillWithUserProgram(context, topology, { ...choice, program }, mustConfirm)
+      ? await runDrillWithUserProgram(context, topology, { ...decided, program }, mustConfirm)
       : script
-        ? await runDrillWithScript(context, topology, { ...choice, scriptPath: script }, mustConfirm)
-        : await runDrillWithTestClients(context, topology, choice, mustConfirm);
+        ? await runDrillWithScript(context, topology, { ...decided, scriptPath: script }, mustConfirm)
+        : await runDrillWithTestClients(context, topology, decided, mustConfirm);
     context.openDashboard(id, { drillFaultAt: drillTime });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

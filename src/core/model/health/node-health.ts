@@ -314,12 +314,19 @@ const mostReportedMasterAddress = ({ nodes }: TopologySnapshot): string | undefi
 
 /**
  * The name under which most sentinels monitor the topology's master. If none answers, the name that we
- * configured.
+ * configured or saw earlier; undefined if the snapshot has neither.
  */
-export function monitoredMasterName(snapshot: TopologySnapshot): string {
-  const names = snapshot.nodes.flatMap(sentinelViewsOf).map(({ masterName }) => masterName);
-  return mostCommon(names) ?? (snapshot.spec ? masterNameOf(snapshot.spec) : snapshot.name);
+export function knownMasterName({ nodes, spec }: TopologySnapshot): string | undefined {
+  const names = nodes.flatMap(sentinelViewsOf).map(({ masterName }) => masterName);
+  return (
+    mostCommon(names) ??
+    (spec ? masterNameOf(spec) : mostCommon(nodes.flatMap((node) => node.monitoredMasterNames ?? [])))
+  );
 }
+
+/** {@link knownMasterName}, or else the topology's name as a guess. */
+export const monitoredMasterName = (snapshot: TopologySnapshot): string =>
+  knownMasterName(snapshot) ?? snapshot.name;
 
 /** Health of one sentinel, judged by its own answer. */
 function sentinelHealth(pollResult: SentinelPollResult, snapshot: TopologySnapshot): Health {

@@ -61,6 +61,21 @@ const ARCHIVED_IMAGE_RISK = text(
   'The frozen copy gets no security updates, and the service gets a new container.',
 );
 
+/** Each risk in a few words, for the title of a Quick Fix. The gravest comes first. */
+export const RISK_SUMMARIES: readonly (readonly [risk: Text, summary: Text])[] = [
+  [REPLICATION_RISK, text('may overwrite a replica’s keys')],
+  [SERVER_START_RISK, text('may overwrite a replica’s keys')],
+  [EXPOSURE_RISK, text('changes who can connect')],
+  [RUN_AS_ROOT_RISK, text('runs as root')],
+  [REST_OF_COMMAND_RISK, text('runs the rest of the command')],
+  [PLAINTEXT_BUS_RISK, text('allows a cluster bus without TLS')],
+  [SENTINEL_FAILOVER_RISK, text('may cause a failover')],
+  [CLUSTER_CREATION_RISK, text('may turn nodes into replicas')],
+  [SETTINGS_CHANGE_RISK, text('changes the server’s settings')],
+  [ADDRESS_CHANGE_RISK, text('may affect clients')],
+  [ARCHIVED_IMAGE_RISK, text('gets no security updates')],
+];
+
 const RULE_TABLE = {
   'master-address': { severity: 'error', needs: { addresses: true }, fix: REPLICATION_RISK },
   'missing-replicaof': { severity: 'error', needs: {}, fix: REPLICATION_RISK },

@@ -13,6 +13,7 @@ import { BACKUP_BEFORE_PATCH_MESSAGE } from '../describe-start';
 import type { ComposeFixResult } from '../fix-problems';
 import type { ComposeProblem } from '../problem';
 import { effectiveSetting } from '../read/service-start';
+import { RISK_SUMMARIES } from '../rules';
 import { type ComposeSetup, findMemberOfService, isServerMember, joinServiceNames } from '../setup';
 import { keyLossRisk, membersLosingKeysByFix, SUBNET_RISK } from './fix-risk';
 import type { LintFix } from './lint-result';
@@ -58,7 +59,11 @@ export function summarizeFixSideEffects(fix: LintFix): Text | undefined {
   const sideEffects = cautionsAndRisksOfFix(fix);
   if (sideEffects.some(isKeyLossCaution)) return text('may delete keys');
   if (sideEffects.some(isComposeDownCaution)) return text('adds a subnet');
-  return fix.fixedProblems.some(({ fixRisk: risk }) => risk) ? text('needs your review') : undefined;
+  const risks = fix.fixedProblems.flatMap(({ fixRisk }) => (fixRisk ? render(fixRisk) : []));
+  if (risks.length === 0) return undefined;
+  // A problem may add a sentence of its own to the risk of its rule.
+  const gravest = RISK_SUMMARIES.find(([risk]) => risks.some((one) => one.includes(render(risk))));
+  return gravest?.[1] ?? text('may have side effects');
 }
 
 /** The greatest cost of a running project's patch, in a few words. */

@@ -98,13 +98,13 @@ function describePendingLostWrites(
   if (count === 0) return text('{0} has no write that {1} lacks', master.name, successor.name);
   if (count === undefined)
     return text(
-      '{0} may have writes that it discards when it becomes a replica of {1}',
+      '{0} may have writes that will be discarded when it becomes a replica of {1}',
       master.name,
       successor.name,
     );
   const writes = describeWriteCount({ least: count, most: count });
   return text(
-    '{0} has {1} that it discards when it becomes a replica of {2}',
+    '{0} has {1} that will be discarded when it becomes a replica of {2}',
     master.name,
     writes,
     successor.name,

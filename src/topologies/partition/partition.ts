@@ -61,10 +61,13 @@ export function proposePartition(
   return {
     title: text('Cut off {0} from the other nodes?', names),
     remarks: [
-      text('Clients still reach both sides, until you use {0}.', userActionTitle('heal')),
+      text(
+        'Clients can still reach both sides. The partition lasts until you use {0}.',
+        userActionTitle('heal'),
+      ),
       ...mastersReplaceableInPartition(plan).map((node) =>
         text(
-          'The other side can replace {0}, which then discards the writes that it accepts meanwhile.',
+          'If the other side promotes a replica to replace {0}, writes to {0} during the partition will be discarded.',
           node.name,
         ),
       ),
@@ -219,12 +222,12 @@ const describeDataAtRisk = ({
 }: NodeAtRiskWithWrites): Text =>
   winner
     ? text(
-        '{0} will copy {1}, and discard {2} that only it has. Its data is backed up first.',
+        '{0} will copy {1} and discard {2} that only it has. Its data will be backed up first.',
         node.name,
         winner.name,
         describeWriteCount(writes),
       )
     : text(
-        'If the other side has begun to replace {0}, it will discard its latest writes. Its data is then kept in a backup.',
+        'If a failover has already started on the other side, {0} will discard its latest writes. In that case, its data will be backed up.',
         node.name,
       );

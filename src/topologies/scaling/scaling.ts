@@ -208,7 +208,7 @@ export function proposeNodeRemovals(
         ...(plan.slotMoves.length > 0
           ? [text('Its slots move to other masters first, with their keys.')]
           : []),
-        text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
+        text('The containers, their volumes and all their data will be deleted. This cannot be undone.'),
         ...withoutRoutineRemarks(
           plan.remarks,
           text('For 60 s, the other nodes do not let {0} rejoin the cluster', ''),

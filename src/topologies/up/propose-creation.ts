@@ -108,7 +108,7 @@ export function proposeTopologyRemoval(app: Application, topology: TopologySnaps
     title: text('Remove {0}?', topology.name),
     remarks,
     disruptionSummary: [
-      text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
+      text('The containers, their volumes and all their data will be deleted. This cannot be undone.'),
       ...remarks,
     ],
     stepLines: removalSummary(topology),

@@ -88,7 +88,7 @@ function pickKeysToRestore(
   input.title = isSingleShardBackup(backup)
     ? t('"{0}" (one shard) and the same slots of {1}', backup.name, topology.name)
     : t('"{0}" and {1}', backup.name, topology.name);
-  input.placeholder = t('Tick the keys to restore from the backup');
+  input.placeholder = t('Select the keys to restore from the backup');
   input.canSelectMany = true;
   input.ignoreFocusOut = true;
   input.matchOnDescription = true;
@@ -116,7 +116,7 @@ const escapeIcons = (label: string): string => label.replace(/\$\([\w-]+(~\w+)?\
 function differenceItems(diff: BackupDiff, topologyName: string): DifferenceItem[] {
   const missingKeyCount = diff.counts.onlyInBackup;
   const allMissingItem: DifferenceItem = {
-    label: `$(checklist) ${t('All {0} keys that only the backup has', formatCount(missingKeyCount))}`,
+    label: `$(checklist) ${t('All {0} keys that are only in the backup', formatCount(missingKeyCount))}`,
     restoreTarget: 'allMissing',
   };
   return KEY_DIFFERENCE_KINDS.flatMap((kind) => {
@@ -139,7 +139,7 @@ function keyItem(difference: KeyDifference): DifferenceItem {
   if (difference.kind === 'onlyInTopology')
     return {
       label: `$(diff-added) ${key}`,
-      description: t('not in the backup, so it stays: {0}', currentValue),
+      description: t('not in the backup, will be kept: {0}', currentValue),
     };
   return {
     label: `$(diff-modified) ${key}`,

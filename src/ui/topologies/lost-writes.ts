@@ -29,7 +29,7 @@ export const showLostWritesCommand: CommandHandler = async (baseContext, [topolo
   );
   const reports = await withNotificationProgress(
     context.log,
-    t('Reading the lost writes of {0}', pickedTopology.name),
+    t('Looking for lost writes in {0}', pickedTopology.name),
     true,
     async (operation) => {
       const topology = await context.monitor.queryNodesOrThrow(pickedTopology.id);
@@ -46,13 +46,13 @@ export const showLostWritesCommand: CommandHandler = async (baseContext, [topolo
   if (reports.length === 0)
     return context.notify(text('No lost writes were found in {0}.', pickedTopology.name));
   await context.showReport(
-    t('Lost writes of {0}', pickedTopology.name),
+    t('Lost writes in {0}', pickedTopology.name),
     lostWritesDocument(pickedTopology.name, reports),
   );
 };
 
 const lostWritesDocument = (name: string, reports: readonly LostWritesReport[]): ReportDocument => ({
-  heading: text('Lost writes of {0}', name),
+  heading: text('Lost writes in {0}', name),
   introduction: [],
   sections: reports.map(sectionOf),
 });
@@ -65,13 +65,13 @@ function sectionOf({ what, details, backup, writes = [] }: LostWritesReport): Re
   const tableParts = [
     noteReportPart(
       text(
-        'The writes are listed as they were replicated: a script, for example, appears as the commands that it ran.',
+        'Writes are shown as they were replicated. A script, for example, appears as the commands it ran.',
       ),
     ),
     { kind: 'table', ...table } as const,
   ];
   const omittedMessage = text(
-    '{0} more are left out. The command line lists all with “lost-writes --json”.',
+    '{0} more are not shown. To list them all, run “lost-writes --json” on the command line.',
     formatCount(writes.length - MAX_ROWS),
   );
   return {

@@ -87,7 +87,7 @@ export const removeTopologyCommand: CommandHandler = async (baseContext, args) =
 async function keptBackupRemarks(monitor: EngineMonitor, topologyId: string): Promise<Text[]> {
   const { completed: backups } = await listBackups(await monitor.connect());
   const names = backups.filter(({ topology }) => topology.id === topologyId).map(({ name }) => name);
-  return names.length === 0 ? [] : [text('Its backups are kept: {0}', joinNames(names))];
+  return names.length === 0 ? [] : [text('These backups will be kept: {0}', joinNames(names))];
 }
 
 /** Lists and queries everything on all engines again. Reconnects to those that were lost. */

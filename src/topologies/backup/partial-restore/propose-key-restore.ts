@@ -40,12 +40,12 @@ export async function proposeKeyRestore(
   const { onlyMissing: missing, pattern, listedKeys: listed = [] } = selection;
   const mayReplace =
     (pattern !== undefined && !missing) || listed.some(({ topologyDigest: fingerprint }) => fingerprint);
-  const title = text('Restore keys of "{0}" into {1}?', backup.name, topology.name);
+  const title = text('Restore keys from "{0}" into {1}?', backup.name, topology.name);
   const remarksFor = (replaces: boolean): Text[] => [
     text(
-      'All other keys stay, and clients keep working. A key that a client writes meanwhile is left as it is.',
+      'Other keys are not affected, and clients can keep working. Keys that clients change during the restore are skipped.',
     ),
-    ...(replaces ? [text('The values that are replaced are first saved in a new backup.')] : []),
+    ...(replaces ? [text('The current values will be backed up before they are replaced.')] : []),
   ];
   return {
     title,
@@ -122,7 +122,7 @@ function summaryOf(
 ): Text {
   if (selected === 0 && pattern !== undefined) return text('No key of "{0}" matches the pattern', name);
   return text(
-    'Restored keys of "{0}": {1} added, {2} replaced',
+    'Restored keys from "{0}": {1} added, {2} replaced',
     name,
     formatCount(added),
     formatCount(replaced),

@@ -72,7 +72,7 @@ test.each([
       .latestEntries(stage.topology.id, 20)
       .findLast(({ topic }) => topic === 'data');
     expect(entry && render(entry.what)).toBe(
-      `Restored keys of "${backup.name}": 1 added, 2 replaced. Keys that changed meanwhile were left as they are: 3. The previous data is kept as "${result.safetyBackupName}".`,
+      `Restored keys from "${backup.name}": 1 added, 2 replaced. Keys that changed meanwhile were left as they are: 3. The previous data is kept as "${result.safetyBackupName}".`,
     );
   },
   120_000,

@@ -59,7 +59,7 @@ async function splitBrain(shape: TopologyShape, image: string, changes: Partial<
         timeout: 10_000,
       },
     )
-    .toEqual([expect.stringContaining(`${old.name} will copy ${successor.name}, and discard`)]);
+    .toEqual([expect.stringContaining(`${old.name} will copy ${successor.name} and discard`)]);
 
   const { backups } = await lab.heal(t.id);
   expect(await roleOf(old, access)).toBe('slave');

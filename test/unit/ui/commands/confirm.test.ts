@@ -34,7 +34,7 @@ test('what a removal deletes is said without a click', async () => {
   ]) {
     answers.push('Remove');
     await confirmInDialog(proposal, 'Remove');
-    expect(asked.at(-1)?.detail).toContain('deleted, with the data');
+    expect(asked.at(-1)?.detail).toContain('all their data will be deleted');
   }
   expect(asked[1]?.detail).toContain('No replica will be left');
 });

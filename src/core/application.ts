@@ -21,7 +21,7 @@ export interface FeatureHooks {
     cause: Text,
     operation: OperationContext,
     action: () => Promise<T>,
-    options?: { readonly slotsMove?: boolean },
+    options?: { readonly slotsMove?: boolean; readonly failoverShard?: number },
   ): Promise<T>;
   /** The names of the user's programs that are connected to these nodes. */
   clientProgramNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;

@@ -75,7 +75,7 @@ test('an entry gives its reasons, and those of its steps, only once it is opened
   await expect
     .poll(async () => (await reasons.allTextContents()).join())
     .toContain('Its replica-priority is 10');
-  expect((await reasons.allTextContents()).join()).toContain('refused a partial one');
+  expect((await reasons.allTextContents()).join()).toContain('refused a partial resynchronization');
   expect(await o.offences()).toEqual([]);
   await o.close();
 });

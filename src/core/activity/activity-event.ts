@@ -10,7 +10,12 @@ import { activityEventText } from '../stored/event-texts';
  * the rest from sentinels and nodes.
  */
 export type FailoverEventRole = { readonly shard: number } & (
-  | { readonly role: 'cause' | 'suspicion' | 'recovery'; readonly node: string }
+  | {
+      readonly role: 'cause' | 'suspicion' | 'recovery';
+      readonly node: string;
+      /** How long the node had to be silent before it was suspected. */
+      readonly detectionMs?: number | undefined;
+    }
   /** The failover begins. `oldMaster`: the master being replaced. `isPlanned`: it works, and hands over on request. */
   | { readonly role: 'begin'; readonly oldMaster: string | undefined; readonly isPlanned?: boolean }
   | { readonly role: 'step' | 'end' | 'abort' }
@@ -26,6 +31,8 @@ export type FailoverEventRole = { readonly shard: number } & (
   | { readonly role: 'follows'; readonly node: string }
   /** The outcome, as worded by the operation that ran the failover. */
   | { readonly role: 'result' }
+  /** How the user's programs came through a failover that we ran. */
+  | { readonly role: 'impact'; readonly summary: Text }
 );
 
 /** Whether an event shows that a node is out of service. */

@@ -16,6 +16,7 @@ import {
   subjectAndStateKeyOf,
   toReportedEvent,
 } from './activity-event';
+import { withEffectTimes } from './effect-times';
 import { EventHistory } from './event-history';
 import {
   belongsToEventGroup,
@@ -26,6 +27,7 @@ import {
   failoverAcceptsEvents,
   failoverToActivityEntry,
   IN_PROGRESS_STATE,
+  isAwaitedByOperation,
   isFailoverRequest,
   isNextOutage,
   isOperationGroup,
@@ -74,6 +76,7 @@ export class ActivityLog {
   readonly #lastContainerEvents = new Map<string, ActivityEvent>();
   #removedEntries: { readonly id: string; readonly revision: number }[] = [];
   #revision = 0;
+  #revisionWithEffectTimes = 0;
   #idCounter = 0;
 
   /** @param idSuffix distinguishes the ids of entries made here from those of other windows */
@@ -86,6 +89,7 @@ export class ActivityLog {
 
   /** The newest entries, oldest first. */
   latestEntries(limit: number): readonly ActivityEntry[] {
+    this.#updateEffectTimes();
     return sortByTime(this.#items)
       .slice(-limit)
       .map((i) => i.entry);
@@ -93,6 +97,7 @@ export class ActivityLog {
 
   /** What changed after a given revision. */
   changesSince(revision: number): ActivityLogChange {
+    this.#updateEffectTimes();
     return {
       changedEntries: sortByTime(this.#items.filter((i) => i.revision > revision)).map((i) => i.entry),
       removedIds: this.#removedEntries.filter((r) => r.revision > revision).map((r) => r.id),
@@ -203,10 +208,24 @@ export class ActivityLog {
     }
   }
 
+  /** The place of an operation depends on the entries around it, which arrive in any order and from any process. */
+  #updateEffectTimes(): void {
+    if (this.#revisionWithEffectTimes === this.#revision) return;
+    this.#revisionWithEffectTimes = this.#revision;
+    const entries = withEffectTimes(this.#items.map(({ entry }) => entry));
+    for (const [i, item] of this.#items.entries())
+      if (entries[i] !== item.entry) Object.assign(item, { entry: entries[i], revision: this.#revision });
+  }
+
   #tryAddToFailover(event: ActivityEvent): boolean {
     const { failoverRole, at } = event;
     if (!failoverRole) return false;
     const failovers = this.#failovers.get(failoverRole.shard) ?? [];
+    const awaitingFailover = failovers.findLast((failover) => isAwaitedByOperation(failover, event));
+    if (awaitingFailover) {
+      this.#updateFailoverEntry(withFailoverStep(awaitingFailover, event, this.#history));
+      return true;
+    }
     const last = failovers.at(-1);
     if (last && isNextOutage(last, event)) {
       this.#updateFailoverEntry({ ...last, isAborted: last.isAborted || !last.promotion, nextOutageAt: at });

@@ -1,7 +1,8 @@
 import type { ActivityEntry, ActivitySeverity, ActivityTopic } from '../model/activity-entry';
 import { formatDuration } from '../model/format';
-import { nameList, type Text, text } from '../model/text';
+import { joinTexts, nameList, type Text, text } from '../model/text';
 import { type ActivityEventId, activityEventText } from '../stored/event-texts';
+import { ENGINE_EVENT_GRACE_MS } from '../stored/shared-entry';
 import {
   type ActivityEvent,
   type ContainerAction,
@@ -39,6 +40,7 @@ export interface TrackedFailover {
   readonly hasEnded?: boolean;
   readonly isAborted?: boolean;
   readonly resultEvent?: ActivityEvent;
+  readonly impactEvent?: ActivityEvent;
   readonly steps: readonly ReportedEvent[];
   /** When the shard's next outage began. Nothing from then on belongs to this one. */
   readonly nextOutageAt?: number;
@@ -56,6 +58,33 @@ export function failoverAcceptsEvents(failover: TrackedFailover, at: number): bo
   );
 }
 
+/**
+ * Whether an event completes a failover that we ran. On a busy machine, or while programs are still reconnecting, it
+ * comes long after the last step.
+ */
+export function isAwaitedByOperation(
+  failover: TrackedFailover,
+  { failoverRole, programs, at }: ActivityEvent,
+): boolean {
+  const request = failover.steps.find(({ event }) => event.kind === 'operation')?.event;
+  if (!request) return false;
+  const { resultEvent, promotion, isAborted } = failover;
+  switch (failoverRole?.role) {
+    case 'result':
+      return !resultEvent && !isAborted;
+    case 'promotion':
+      return (
+        !promotion &&
+        resultEvent?.nodes.at(-1) === failoverRole.node &&
+        at - resultEvent.at <= FAILOVER_IDLE_TIMEOUT_MS
+      );
+    case 'impact':
+      return programs !== undefined && programs.at <= request.at && !failover.impactEvent;
+    default:
+      return false;
+  }
+}
+
 /** Whether an event belongs to this failover rather than to another one of the same shard. */
 export function belongsToFailover(
   failover: TrackedFailover,
@@ -66,6 +95,7 @@ export function belongsToFailover(
   if (failoverRole && isRepeated(failover, event, history)) return true;
   switch (failoverRole?.role) {
     case undefined:
+    case 'impact':
       return false;
     case 'cause':
     case 'suspicion':
@@ -170,6 +200,7 @@ export function withFailoverStep(
 ): TrackedFailover {
   // Shown as the headline, not as a step.
   if (event.failoverRole?.role === 'result') return { ...failover, resultEvent: event };
+  if (event.failoverRole?.role === 'impact') return { ...failover, impactEvent: event };
   const sameIndex = failover.steps.findIndex((step) => canMergeWithReport(step, event, history));
   const steps = [...failover.steps];
   const existingStep = steps[sameIndex];
@@ -262,18 +293,43 @@ export function failoverToActivityEntry(failover: TrackedFailover): ActivityEntr
   );
   const at = sortedSteps[0]?.event.at ?? 0;
   const nodes = [failover.oldMaster, failover.promotion?.node, ...sortedSteps.flatMap((s) => s.event.nodes)];
+  const { resultEvent, promotion } = failover;
+  const resultAt = Math.round((resultEvent ?? promotion ?? sortedSteps.at(-1)?.event)?.at ?? at);
+  const effectAt = Math.round((resultEvent && effectTimeOf(sortedSteps)) ?? resultAt);
   return {
     id: failover.id,
     at,
-    resultAt: Math.round((failover.resultEvent ?? failover.promotion ?? sortedSteps.at(-1)?.event)?.at ?? at),
+    resultAt,
+    ...(effectAt < resultAt && { effectAt }),
     kind: 'failover',
-    ...failoverHeadline(failover, sortedSteps),
+    ...withProgramImpact(failoverHeadline(failover, sortedSteps), failover),
     ...(failover.oldMaster &&
       failover.promotion &&
       isCausedByFailure(failover) && { takeover: { from: failover.oldMaster, to: failover.promotion.node } }),
     nodes: [...new Set(nodes.filter((n) => n !== undefined))],
     steps: toActivitySteps(at, visibleSteps),
   };
+}
+
+/** When a failover that we ran took effect. Unless a log has dated the promotion, only its request is sure to be no later. */
+function effectTimeOf(sortedSteps: EventGroup): number | undefined {
+  const events = sortedSteps.map(({ event }) => event);
+  const promotion = events.find(
+    ({ failoverRole, isTimeExact }) => isTimeExact && failoverRole?.role === 'promotion',
+  );
+  return (promotion ?? events.find(({ kind }) => kind === 'operation'))?.at;
+}
+
+/** That programs came through well is a detail. That one did not belongs in the headline. */
+function withProgramImpact(
+  { what, severity }: Pick<ActivityEntry, 'what' | 'severity'>,
+  { impactEvent, resultEvent }: TrackedFailover,
+): Pick<ActivityEntry, 'what' | 'severity' | 'details' | 'programs'> {
+  if (impactEvent?.failoverRole?.role !== 'impact') return { what, severity };
+  const { programs, failoverRole } = impactEvent;
+  if (impactEvent.severity === 'good' || !resultEvent)
+    return { what, severity, details: [failoverRole.summary], programs };
+  return { what: joinTexts([what, failoverRole.summary], ' '), severity: 'warning', programs };
 }
 
 /** A replica became a master beside its old one, as with REPLICAOF NO ONE, and took over neither its role nor its slots. */
@@ -302,16 +358,23 @@ function failoverHeadline(
     const firstStep = sortedSteps.find(
       ({ event: stepEvent }) => isOutageEvent(stepEvent) || stepEvent.failoverRole?.role === 'begin',
     );
-    const duration = formatDuration(failover.promotion.at - (firstStep?.event ?? failover.promotion).at);
+    const durationMs = failover.promotion.at - (firstStep?.event ?? failover.promotion).at;
+    const duration = formatDuration(durationMs);
     if (oldName === undefined) return { what: activityEventText('becameMaster', newName), severity: 'info' };
-    // The outage began an unknown time before the servers suspected it.
-    const suspicion =
-      firstStep?.event.failoverRole?.role === 'suspicion' ? suspicionName(firstStep.event) : undefined;
-    if (isCausedByFailure(failover) && suspicion)
-      return {
-        what: activityEventText('newMasterSince', oldName, newName, duration, suspicion),
-        severity: 'warning',
-      };
+    // The outage began before the servers suspected it.
+    if (isCausedByFailure(failover) && firstStep?.event.failoverRole?.role === 'suspicion') {
+      const { detectionMs } = firstStep.event.failoverRole;
+      const what = detectionMs
+        ? activityEventText(
+            'newMasterAfterAbout',
+            oldName,
+            newName,
+            formatDuration(detectionMs + durationMs),
+            formatDuration(detectionMs),
+          )
+        : activityEventText('newMasterSince', oldName, newName, duration, suspicionName(firstStep.event));
+      return { what, severity: 'warning' };
+    }
     if (isCausedByFailure(failover))
       return { what: activityEventText('newMasterAfter', oldName, newName, duration), severity: 'warning' };
     if (isDetachment(failover))
@@ -333,9 +396,6 @@ const SAME_EVENT_TOLERANCE_MS = 3000;
 
 /** A node's pings to its peers lie up to half of cluster-node-timeout apart, which is 7.5 s by default. */
 const SUSPICION_TOLERANCE_MS = 10_000;
-
-/** The engine's last event about an operation can arrive after its reply to us. */
-const ENGINE_EVENT_GRACE_MS = 3000;
 
 /** Within this time, replicas are usually connected again, and a cluster is up. */
 const SETTLING_GRACE_MS = 15_000;

@@ -70,7 +70,8 @@ function instanceEvent(
     role: 'suspicion' | 'recovery',
     what: Text,
   ) => {
-    const failoverRole = isDataNode && { role, shard: SENTINEL_SHARD, node: node.id };
+    const detectionMs = sentinelViewsOf(sentinel)[0]?.downAfterMs;
+    const failoverRole = isDataNode && { role, shard: SENTINEL_SHARD, node: node.id, detectionMs };
     return eventBySentinel(`seen ${name}`, state, what, { severity, ...(failoverRole && { failoverRole }) });
   };
   switch (message.event) {

@@ -33,6 +33,8 @@ export interface ActivityEntry {
   readonly at: number;
   /** When an operation ended, or a failover came as far as the entry says. */
   readonly resultAt?: number;
+  /** When an operation took effect, if that was before its end. */
+  readonly effectAt?: number;
   readonly kind: ActivityKind;
   readonly severity: ActivitySeverity;
   readonly what: Text;
@@ -58,8 +60,9 @@ export interface ActivityEntry {
   readonly moves?: readonly SlotMove[];
 }
 
-/** The time under which an entry is listed, ms since 1970. A result would be buried under its beginning. */
-export const activitySortTimeOf = ({ at, resultAt }: ActivityEntry): number => resultAt ?? at;
+/** The time under which an entry is listed, ms since 1970. Every view sorts by it and shows it. */
+export const activitySortTimeOf = ({ at, resultAt, effectAt }: ActivityEntry): number =>
+  effectAt ?? resultAt ?? at;
 
 /** An incremental update for a view of an activity log. */
 export interface ActivityLogChange {

@@ -6,17 +6,21 @@ import { topologyStructure } from './topology';
 /** The smallest majority. Every failover needs that many sentinels or masters, and it is the recommended quorum. */
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
+function describeSentinelsNeeded(sentinels: number, needed: number): Text {
+  if (sentinels === 1) return text('A failover needs the only sentinel to be running');
+  if (needed >= sentinels) return text('With {0} sentinels, a failover needs every one of them', sentinels);
+  return text(
+    'With {0} sentinels, a failover needs {1} of them, so you can lose up to {2}',
+    sentinels,
+    needed,
+    sentinels - needed,
+  );
+}
+
 /** Remarks on a number of sentinels and their quorum. */
 export function quorumRemarks(sentinels: number, quorum: number): Text[] {
   const majority = majorityOf(sentinels);
-  const remarks = [
-    text(
-      'With {0} sentinels, a failover needs {1} of them, so you can lose up to {2}',
-      sentinels,
-      Math.max(majority, quorum),
-      sentinels - Math.max(majority, quorum),
-    ),
-  ];
+  const remarks = [describeSentinelsNeeded(sentinels, Math.max(majority, quorum))];
   if (quorum < majority)
     remarks.push(
       text(

@@ -113,6 +113,7 @@ export const isActivityEntry = objectWith<ActivityEntry>({
   ...EVENT_GUARDS,
   at: isNumber,
   resultAt: optional(isNumber),
+  effectAt: optional(isNumber),
   loss: optional(oneOf(['new', 'seen'])),
   lostData: optional(isDataLoss),
   drill: optional(isDrillReport),

@@ -56,16 +56,22 @@ const EVENT_TEXTS = {
   fullResyncOf: text('full resynchronization, {0}'),
   fullResyncOfAbout: text('full resynchronization, about {0}'),
   fromBacklog: text(
-    '{0} could continue from the replica’s offset, and sent only the missed part of its backlog.',
+    '{0} continued from the replica’s offset, and sent only the missed writes from its backlog.',
   ),
-  beyondBacklog: text('{0} refused a partial one: the missed writes were not in its backlog.'),
+  beyondBacklog: text('{0} refused a partial resynchronization: the missed writes were not in its backlog.'),
   backlogSize: text('Its repl-backlog-size is {0}.'),
-  otherHistory: text('{0} refused a partial one: it did not know the replica’s replication id.'),
-  diverged: text(
-    '{0} refused a partial one: the replica’s offset was {1} past the point at which their histories split.',
+  otherHistory: text(
+    '{0} refused a partial resynchronization: it did not know the replica’s replication id.',
   ),
-  aheadOfMaster: text('{0} refused a partial one: the replica’s offset was greater than its own.'),
-  noHistory: text('The replica asked for a full one: it had no replication id and offset to continue from.'),
+  diverged: text(
+    '{0} refused a partial resynchronization: the replica’s offset was {1} past the point at which their histories split.',
+  ),
+  aheadOfMaster: text(
+    '{0} refused a partial resynchronization: the replica’s offset was greater than its own.',
+  ),
+  noHistory: text(
+    'The replica asked for a full resynchronization: it had no replication id or offset to continue from.',
+  ),
 
   // Clusters
   suspected: text('{0} is not responding (PFAIL)'),
@@ -76,7 +82,7 @@ const EVENT_TEXTS = {
   electedAtRank: text('{0} wins the election with {1} of {2} votes, at rank {3}'),
   tooFewVotes: text('{0} gets only {1} of {2} votes'),
   mastersNeeded: text('It needs {0}: a majority of all masters with slots.'),
-  firstRank: text('Rank 0 means that it knew of no replica with a greater offset.'),
+  firstRank: text('Rank 0 means that it knew of no replica with a higher offset.'),
   laterRank: text('Replicas are ranked by offset, so it first waited for {0} other replicas.'),
   voterAway: text('{0} is not responding.'),
   voteDenied: text('{0} refused its vote: “{1}”.'),
@@ -94,8 +100,8 @@ const EVENT_TEXTS = {
 
   // Sentinels
   allSentinels: text('All sentinels'),
-  converted: text('{0} is turned back into a replica'),
-  repointed: text('{0} is pointed at the correct master'),
+  converted: text('{0} is reconfigured as a replica'),
+  repointed: text('{0} is told to follow the correct master'),
   rebooted: text('{0} was restarted'),
   reset: text('resets what it knows about {0}'),
   monitored: text('monitors {0}'),
@@ -134,7 +140,7 @@ const EVENT_TEXTS = {
   discarded: text('{0} discarded {1} that it had acknowledged'),
   mayBeDiscarded: text('{0} may have discarded {1} that it had acknowledged'),
   someWrites: text('writes'),
-  nothingDiscarded: text('{0} had no write that {1} lacks, so nothing was lost'),
+  nothingDiscarded: text('{1} already had all the writes of {0}, so nothing was lost'),
   idleAfterRestart: text('No client wrote to {0} between its restart and its demotion to a replica of {1}'),
   lostBytes: text(
     'That was {0} of the replication stream; the servers no longer know which writes were in it.',
@@ -143,16 +149,16 @@ const EVENT_TEXTS = {
     'The writes cannot be listed, because {0} wrote more than its replication backlog holds (repl-backlog-size).',
   ),
   mayLackWrites: text('{1} may have taken over without writes that {0} had acknowledged'),
-  keptInBackup: text('{0}; the backup "{1}" has its data'),
+  keptInBackup: text('{0}; its previous data is in the backup “{1}”'),
   lostInCrash: text('{2} took over without {1} that {0} had acknowledged'),
-  mayBeLostInCrash: text('{0} failed while clients wrote; whether its last writes reached {1} is unknown'),
+  mayBeLostInCrash: text('{0} failed while clients were writing; its last writes may not have reached {1}'),
   lostAtRestart: text('{0} restarted without {1} that it had acknowledged'),
   mayBeLostAtRestart: text('{0} may have restarted without writes that it had acknowledged'),
   emptiedUncounted: text('{0} restarted empty, and its replicas discarded any keys that they had'),
   allEmptied: text('All nodes went from {1} keys to 0, because {0} restarted empty'),
   emptied: text('{0} went from {1} keys to 0, because it restarted empty'),
   causeTwoMasters: text(
-    '{0} accepted writes while {1} was master too (a split brain), and replaced its data with a copy when it became a replica.',
+    '{0} accepted writes while {1} was also master (a split brain). When it became a replica, its data was overwritten with that of {1}.',
   ),
   causeRequest: text(
     'SENTINEL FAILOVER promoted {1} without stopping {0}, which accepted writes until it became a replica.',
@@ -191,22 +197,21 @@ const EVENT_TEXTS = {
   triesAgain: text('It may try again {0} after this attempt began: twice failover-timeout.'),
   chosenFor: text('{0} is chosen: {1}'),
   byPriority: text('it has the best priority'),
-  byOffset: text('it has the greatest offset'),
+  byOffset: text('it has the highest offset'),
   byRunId: text('it has the smallest run id'),
   onlyCandidate: text('it is the only candidate'),
   priorities: text('Its replica-priority is {0}, and that of {1} is {2}.'),
   aheadOf: text('It is {0} ahead of {1}, which has the same priority.'),
   tied: text('{0} has the same priority and offset.'),
-  orderOfChoice: text(
-    'The lowest replica-priority wins, then the greatest offset, then the smallest run id.',
-  ),
+  orderOfChoice: text('The lowest replica-priority wins, then the highest offset, then the smallest run id.'),
   replicaAway: text('The sentinel cannot reach {0}.'),
   priorityZero: text('{0} has replica-priority 0, so it is never promoted.'),
 
   // The headline of a failover
   becameMaster: text('{0} became master'),
   newMasterAfter: text('{0} → {1}: a new master after {2}'),
-  newMasterSince: text('{0} → {1}: a new master {2} after {3}'),
+  newMasterAfterAbout: text('{0} → {1}: a new master after about {2}, including {3} to detect the failure'),
+  newMasterSince: text('{0} → {1}: a new master {2} after {3}, plus the time to detect the failure'),
   detached: text('{0} was detached from {1}'),
   failedOverWithin: text('{0} → {1}: failed over within {2}'),
   failedOver: text('{0} → {1}: failed over'),

@@ -1,6 +1,7 @@
-import type { ActivityEntry } from '../model/activity-entry';
+import type { ActivityEntry, ActivityTopic } from '../model/activity-entry';
 import { lossDetailScore } from '../model/losses/data-loss';
 import { isMajority } from '../model/sizes';
+import { isTextOfAnyEvent } from './event-texts';
 
 /** An entry as it is stored for other windows, each of which adds what it knows. */
 export interface SharedActivityEntry {
@@ -28,6 +29,9 @@ const OBSERVATION_TOLERANCE_MS = 15_000;
 /** The tolerance for exact times, which differ only by how well each window knows the servers' clock. */
 const EXACT_OBSERVATION_TOLERANCE_MS = 2500;
 
+/** The engine's last event about an operation can arrive after its reply to us. */
+export const ENGINE_EVENT_GRACE_MS = 3000;
+
 const PROMOTION_OBSERVATION_PATTERN = /^role .* master$/;
 
 /**
@@ -54,11 +58,11 @@ export function mergeSharedActivityEntries(
 }
 
 /** Whether an entry consists mostly of what another one tells too. No two windows observe exactly the same. */
-export function isEntryCoveredBy(
-  { entry, observed, unique }: SharedActivityEntry,
-  other: SharedActivityEntry,
-): boolean {
+export function isEntryCoveredBy(candidate: SharedActivityEntry, other: SharedActivityEntry): boolean {
+  const { entry, observed, unique } = candidate;
   if (unique) return false;
+  if (other.unique && (isFailoverRunBy(candidate, other) || isContainerChangeMadeBy(candidate, other)))
+    return true;
   const sharedObservations = observed.filter(([subject, at, isExact]) =>
     other.observed.some(
       ([otherSubject, otherAt, isOtherExact]) =>
@@ -73,4 +77,46 @@ export function isEntryCoveredBy(
   if (isSameFailover && sharedObservations.some(([what]) => PROMOTION_OBSERVATION_PATTERN.test(what)))
     return true;
   return isMajority(sharedObservations.length, observed.length);
+}
+
+/** Whether a window has watched a failover that another process ran to its end, whatever that process saw of it. */
+function isFailoverRunBy(
+  { entry, observed }: SharedActivityEntry,
+  { entry: run }: SharedActivityEntry,
+): boolean {
+  if (entry.kind !== 'failover' || run.kind !== 'failover') return false;
+  if (entry.resultAt === undefined || run.resultAt === undefined || entry.resultAt < run.at) return false;
+  if (isTextOfAnyEvent(run.what, ['failoverPending', 'failoverAborted'])) return false;
+  // A failover's nodes begin with the old master, if it is known, and its successor.
+  const [oldMaster, successor = oldMaster] = run.nodes;
+  const promotion = observed.find(([what]) => PROMOTION_OBSERVATION_PATTERN.test(what));
+  if (!promotion) return entry.nodes[0] === oldMaster && entry.resultAt <= run.resultAt;
+  const [what, , isExact] = promotion;
+  const toleranceMs = isExact ? EXACT_OBSERVATION_TOLERANCE_MS : OBSERVATION_TOLERANCE_MS;
+  return what === `role ${successor} master` && entry.resultAt <= run.resultAt + toleranceMs;
+}
+
+/** The states in which an operation leaves the containers of its nodes. */
+const CONTAINER_STATES_BY_TOPIC: ReadonlyMap<ActivityTopic, readonly string[]> = new Map([
+  ['stop', ['signalled', 'died', 'stopped']],
+  ['start', ['started', 'unpaused']],
+  ['pause', ['paused']],
+]);
+
+/** Whether an entry has only the engine's events about an operation whose process exited before they arrived. */
+function isContainerChangeMadeBy(
+  { entry, observed }: SharedActivityEntry,
+  { entry: { topic, nodes, severity, at: beganAt, resultAt } }: SharedActivityEntry,
+): boolean {
+  if (entry.kind !== 'engine' || !topic || resultAt === undefined || severity === 'error') return false;
+  const states = CONTAINER_STATES_BY_TOPIC.get(topic) ?? [];
+  return (
+    observed.length > 0 &&
+    observed.every(
+      ([what, at]) =>
+        at >= beganAt &&
+        at <= resultAt + ENGINE_EVENT_GRACE_MS &&
+        nodes.some((id) => states.some((state) => what === `container ${id} ${state}`)),
+    )
+  );
 }

@@ -177,7 +177,7 @@ function describeOutcome(program: ClientProgramImpact): Text {
   if (outcome === 'back') return text('back on {0}', node);
   return program.pauseMs
     ? text('works, but sends too seldom to show a short interruption')
-    : text('not interrupted');
+    : text('kept working');
 }
 
 function describeUnrecoveredProgram(
@@ -232,7 +232,7 @@ function describeLostWrites({ lostWrites, possiblyLostWrites }: ClientProgramImp
   if (lostWrites === 1) return text('lost 1 acknowledged write');
   if (lostWrites) return text('lost {0} acknowledged writes', formatCount(lostWrites));
   if (possiblyLostWrites) return text('may have lost up to {0} writes', formatCount(possiblyLostWrites));
-  return lostWrites === 0 ? text('lost no write') : text('may have lost writes');
+  return lostWrites === 0 ? text('lost no writes') : text('may have lost writes');
 }
 
 /** What happened to a program, on one line that follows its name. */

@@ -1,6 +1,6 @@
 import { formatCount, formatDuration } from '../../core/model/format';
 import type { ClientProgramImpact } from '../../core/model/observed/program-impact';
-import { joinTexts, type Text, text } from '../../core/model/text';
+import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import {
   compareImpactsWorstFirst,
   describeWorkloadProblems,
@@ -127,10 +127,12 @@ function describeSurvivedPrograms(
   programs: readonly ClientProgramImpact[],
   firstActiveProgram: ClientProgramImpact,
 ): Text {
-  if (activePrograms.some((one) => isUnnamedProgram(one) && one.connections > 1))
-    return text(
-      'No failure was seen in your programs. Their connections without a name cannot be told apart, so they were judged together.',
-    );
+  // Connections without a name may be those of several programs, so nothing is said of each program.
+  if (activePrograms.some((one) => isUnnamedProgram(one) && one.connections > 1)) {
+    const connectionCount = activePrograms.reduce((sum, { connections }) => sum + connections, 0);
+    const hosts = nameList([...new Set(activePrograms.map(({ host }) => host))]);
+    return text('No failure was seen on the {0} connections from {1}.', connectionCount, hosts);
+  }
   const longestOutageMs = Math.max(...activePrograms.map(({ silentMs }) => silentMs));
   if (activePrograms.length < programs.length)
     return text(
@@ -141,10 +143,10 @@ function describeSurvivedPrograms(
     return text('Your programs work, but some send too seldom to show a short interruption.');
   if (activePrograms.length > 1)
     return longestOutageMs === 0
-      ? text('No program of yours was interrupted.')
+      ? text('All your programs kept working.')
       : text('All your programs came back, the last one after {0}.', formatDuration(longestOutageMs));
   const name = programSentenceSubject(firstActiveProgram, programs);
   return longestOutageMs === 0
-    ? text('{0} was not interrupted and lost no writes.', name)
+    ? text('{0} kept working and lost no writes.', name)
     : text('{0} came back after {1} and lost no writes.', name, formatDuration(longestOutageMs));
 }

@@ -24,13 +24,21 @@ export async function runWhileObservingPrograms<T>(
   cause: Text,
   { onProgramImpacts, signal, reportStep: step }: OperationContext,
   action: () => Promise<T>,
-  { slotsMove = false } = {},
+  {
+    slotsMove = false,
+    failoverShard,
+  }: { readonly slotsMove?: boolean; readonly failoverShard?: number } = {},
 ): Promise<T> {
   const observer = new ProgramObserver(app.monitor, topology.id, { movesSlots: slotsMove });
   await observer.start();
   const startedAt = Date.now();
   const recordImpacts = (programs: ClientImpactReport['programs']) =>
-    addReportToActivity(app, topology, { at: startedAt, cause, shape: topology.shape, programs });
+    addReportToActivity(
+      app,
+      topology,
+      { at: startedAt, cause, shape: topology.shape, programs },
+      failoverShard,
+    );
   if (!onProgramImpacts)
     return action().finally(() => {
       observer
@@ -52,19 +60,25 @@ export async function runWhileObservingPrograms<T>(
   }
 }
 
-/** Adds a report to the activity, unless no program was working. */
+/**
+ * Adds a report to the activity, unless no program was working.
+ * @param failoverShard the shard whose failover the report is about; it becomes part of that failover's entry
+ */
 function addReportToActivity(
   { activity }: Application,
   { id }: TopologySnapshot,
   report: ClientImpactReport,
+  failoverShard?: number,
 ): void {
   const { programs, cause } = report;
   if (!programs.some(wasProgramActive)) return;
+  const summary = summarizePrograms(programs);
   activity.addEvent(id, {
     severity: hasFailedOrUncertainProgram(programs) ? 'warning' : 'good',
-    what: text('{0}: {1}', cause, summarizePrograms(programs)),
+    what: text('{0}: {1}', cause, summary),
     nodes: [],
     programs: report,
+    ...(failoverShard !== undefined && { failoverRole: { role: 'impact', shard: failoverShard, summary } }),
   });
 }
 

@@ -101,6 +101,7 @@ function runLoggedFailover(
           progressTitle,
           innerOperation,
           () => run({ ...innerOperation, reportStep }),
+          { failoverShard: shard },
         );
         addEntry(
           'result',
@@ -149,7 +150,7 @@ function describeHeadline({
   const lossMessage =
     lostBytes === 0 ? text('nothing was lost') : text('up to {0} were lost', formatBytes(lostBytes));
   return text(
-    '{0} is now master; writes paused for {1}, {2}.',
+    '{0} is now master; writes paused for {1}, and {2}.',
     to,
     formatDuration(writesPausedMs),
     lossMessage,
@@ -194,6 +195,17 @@ export function proposeFailover(
   if (!promotion || !mayPromote)
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
   return proposePromotion(app, topology, promotion);
+}
+
+/** Offsets of different replication histories cannot be compared, so such a replica is not known to be up to date. */
+export function describePromotionLag({
+  behindBytes,
+  overwrites,
+}: Pick<PromotionPlan, 'behindBytes' | 'overwrites'>): Text {
+  if (behindBytes > 0) return text('{0} behind the most up-to-date replica', formatBytes(behindBytes));
+  return overwrites.length > 0
+    ? text('may lack writes that another replica has')
+    : text('not behind any other replica');
 }
 
 /** Plans to promote a replica whose master is lost. */

@@ -9,6 +9,7 @@ import { type Text, text } from '../../core/model/text';
 import { observedRole, type Shard, topologyStructure } from '../../core/model/topology';
 import {
   describeFailoverOutcome,
+  describePromotionLag,
   proposeFailover,
   proposePromotion,
 } from '../../topologies/failover/failover';
@@ -23,7 +24,6 @@ import { warnOfNextStartProblems } from '../compose/fix-files';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirmAndRunProposal } from '../core/dialogs/confirm';
 import { commandButton, showInfoNotification } from '../core/dialogs/inform';
-import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { pickTopology } from '../core/dialogs/pick';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
@@ -58,8 +58,7 @@ export const failoverCommand: CommandHandler = async (baseContext, args) => {
   const progressTitle = t('Failover of {0}', topology.name);
   const outcome = await confirmAndRunProposal(context, { ...proposal, remarks }, confirmLabel, progressTitle);
   const result = describeFailoverOutcome(outcome);
-  if (outcome.remarks?.length) context.notify(result);
-  else notifyResultUnlessVisible(context, topology.id, result);
+  context.notify(result);
   warnOfNextStartProblems(context, topology.id, await predictNextStartAfterOperation(context, topology));
 };
 
@@ -136,7 +135,7 @@ async function choosePromotion(
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
   const items = plan.promotions.map((promotion) => ({
     label: promotion.to.name,
-    description: t('missing {0} of data that another replica has', formatBytes(promotion.behindBytes)),
+    description: localize(describePromotionLag(promotion)),
     promotion,
   }));
   const picked = await pickUnlessSingle(items, { placeHolder: localize(plan.why) });

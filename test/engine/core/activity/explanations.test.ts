@@ -71,7 +71,7 @@ async function writeUnseen(master: NodeSnapshot, kilobytes: number): Promise<voi
   ]);
 }
 
-const ORDER = 'The lowest replica-priority wins, then the greatest offset, then the smallest run id.';
+const ORDER = 'The lowest replica-priority wins, then the highest offset, then the smallest run id.';
 
 onServers('redis:8.8', (image) => {
   test('the activity says whether a resynchronization was partial or full, with its size and the reason', async () => {
@@ -96,7 +96,7 @@ onServers('redis:8.8', (image) => {
         await fixture.run(server, 'CONFIG', 'SET', 'dual-channel-replication-enabled', 'yes');
     }
     await writeUnseen(master, 3000);
-    const beyond = `${master.name} refused a partial one: the missed writes were not in its backlog. Its repl-backlog-size is 1.0 MB.`;
+    const beyond = `${master.name} refused a partial resynchronization: the missed writes were not in its backlog. Its repl-backlog-size is 1.0 MB.`;
     for (const replica of replicas)
       await told(RegExp(`${again(replica)}full resynchronization, about 1.0 MB \\| ${beyond}$`));
 
@@ -153,13 +153,13 @@ onServers('redis:8.8', (image) => {
     await kill(master);
     await told(
       RegExp(
-        `^${ahead.name} is chosen: it has the greatest offset \\| It is 10\\d KB ahead of ${behind.name},`,
+        `^${ahead.name} is chosen: it has the highest offset \\| It is 10\\d KB ahead of ${behind.name},`,
       ),
       60_000,
     );
   });
 
-  test('sentinels: a failover whose cause we cannot see is timed from SDOWN, and the run id breaks a tie', {
+  test('sentinels: a failover whose cause we cannot see is timed from SDOWN and the wait for it, and the run id breaks a tie', {
     tags: ['release'],
   }, async () => {
     const { master, replicas } = await watch('sentinel', image, quickFailover(2000));
@@ -168,7 +168,12 @@ onServers('redis:8.8', (image) => {
     const [first, second] = replicas.toSorted((a, b) => (runIdOf(a) < runIdOf(b) ? -1 : 1));
     // It answers us, but not the sentinels.
     await fixture.run(master, 'ACL', 'SETUSER', 'default', '-ping', '-publish');
-    await told(RegExp(`^${master.name} → ${first?.name}: a new master [\\d.]+ m?s after SDOWN$`), 60_000);
+    await told(
+      RegExp(
+        `^${master.name} → ${first?.name}: a new master after about [\\d.]+ s, including 2.0 s to detect the failure$`,
+      ),
+      60_000,
+    );
     await told(
       `${first?.name} is chosen: it has the smallest run id | ${second?.name} has the same priority and offset. | ${ORDER}`,
     );
@@ -238,7 +243,7 @@ onServers('redis:8.8', (image) => {
     await new Promise((resolve) => setTimeout(resolve, 2000));
     await (await container(voter)).unpause();
     await told(
-      `${replica.name} wins the election with 2 of 3 votes, at rank 0 | ${needs} | Rank 0 means that it knew of no replica with a greater offset.`,
+      `${replica.name} wins the election with 2 of 3 votes, at rank 0 | ${needs} | Rank 0 means that it knew of no replica with a higher offset.`,
     );
     await told(RegExp(`^a majority of the masters agree that ${master.name} is down \\(FAIL\\)`));
     expect(activityLogs.latestEntries(t.id, 200).filter(({ takeover }) => takeover)).toHaveLength(1);

@@ -250,7 +250,7 @@ test('a heal by another process is reported with its backup, in the header too',
   const entry = await report();
   const [backup] = lab.monitor.store.backups.filter(({ topology }) => topology.id === id);
   onTestFinished(() => succeed('remove-backup', backup?.name ?? '').then(() => {}));
-  expect(render(entry.what)).toContain(`the backup "${backup?.name}" has its data`);
+  expect(render(entry.what)).toContain(`its previous data is in the backup “${backup?.name}”`);
   expect(entry.loss).toBe('new');
   expectFigure(entry, await ledger.lostOn(heir));
 });

@@ -1,4 +1,6 @@
-import { expect, onTestFinished } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import Dockerode from 'dockerode';
+import { expect, onTestFinished, vi } from 'vitest';
 import { readLogTail } from '../../../../src/core/docker/containers/logs';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { parseServerLog } from '../../../../src/core/model/parse/parse-log';
@@ -12,7 +14,7 @@ import { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
 import { node, quickFailover, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
-import { type Fact, leftOpen, misplaced, misreported, printed } from './true-record';
+import { type Fact, leftOpen, listedAfterEffects, misplaced, misreported, printed } from './true-record';
 
 const lab = new AppFixture();
 const { app } = lab;
@@ -78,6 +80,26 @@ async function promote(id: string, replica: NodeSnapshot, place: Place): Promise
 /** Makes the window stand still, as on a busy machine. What arrives meanwhile is read in any order. */
 const standStill = (ms: number): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
+/** Longer than the servers need for a failover, ms. */
+const LATE_ANSWER_MS = 6000;
+
+/** Makes the engine act at once but answer this window late, as on a busy machine, until the test ends. */
+function slowDownEngine(): void {
+  const actions = Dockerode.Container.prototype as unknown as Record<
+    'kill' | 'start' | 'pause' | 'unpause',
+    (...args: unknown[]) => Promise<unknown>
+  >;
+  for (const name of ['kill', 'start', 'pause', 'unpause'] as const) {
+    const original = actions[name];
+    const spy = vi.spyOn(actions, name).mockImplementation(async function (this: unknown, ...args) {
+      const answer = await original.apply(this, args);
+      await sleep(LATE_ANSWER_MS);
+      return answer;
+    });
+    onTestFinished(() => spy.mockRestore());
+  }
+}
+
 const isHealthy = (topology: TopologySnapshot): boolean => topologyHealth(topology).level === 'ok';
 
 async function play(id: string, { action, role, place }: Move, choose: ReturnType<typeof chooser>) {
@@ -122,7 +144,7 @@ testRows<[TopologyShape, number, number]>([
   forRelease(['replication', 2, 10]),
   forRelease(['replication', 3, 10]),
 ])(
-  '%s, seed %i: the activity agrees with the logs after a killed master and %i random moves',
+  '%s, seed %i: the activity agrees with the logs after %i random moves, the command line’s kill and failover, and a kill on a slow engine',
   async (shape, seed, count) => {
     const { id } = await lab.create(await lab.spec(shape, 'redis:8.0', SETTINGS[shape]));
     const settled = () => lab.see(id, 'healthy', PATIENCE_MS, isHealthy);
@@ -143,7 +165,10 @@ testRows<[TopologyShape, number, number]>([
     const moves: Move[] = [];
     while (moves.length < count) moves.push(choose(MOVES.filter((move) => !moves.includes(move))));
     moves.push({ action: 'kill', role: 'master', place: 'command line' });
+    const slowMove: Move = { action: 'kill', role: 'master', place: 'window' };
+    moves.push({ action: 'failover', role: 'replica', place: 'command line' }, slowMove);
     for (const move of moves) {
+      if (move === slowMove) slowDownEngine();
       await play(id, move, choose);
       await lab.monitor.queryNodesOrThrow(id, { relist: true });
       await settled();
@@ -156,6 +181,7 @@ testRows<[TopologyShape, number, number]>([
       facts.sort((a, b) => a.at - b.at);
       const found = [
         ...misplaced(entries(), facts),
+        ...listedAfterEffects(entries()),
         ...leftOpen(entries()),
         ...misreported(entries(), facts),
       ];

@@ -82,6 +82,24 @@ export function misplaced(entries: readonly ActivityEntry[], facts: readonly Fac
   ];
 }
 
+/** What an operation's entry says, and what the activity says of its effects on the node that it captures. */
+const EFFECTS: readonly (readonly [operation: RegExp, effect: (node: string) => string])[] = [
+  [/^(?:Killed|Paused) ([^\s.]+)/, (node) => `^${node} → `],
+  [/^(?:Started|Unpaused) ([^\s.]+)/, (node) => `${node} (responds again|is back in the cluster)$`],
+];
+
+/** Operations that are listed after something that they caused. @param entries as they are listed, oldest first */
+export const listedAfterEffects = (entries: readonly ActivityEntry[]): string[] =>
+  entries.flatMap(({ at, what }, i) =>
+    EFFECTS.flatMap(([operation, effect]) => {
+      const [, node] = operation.exec(render(what)) ?? [];
+      return entries
+        .slice(0, i)
+        .filter((earlier) => node && earlier.at >= at && render(earlier.what).match(effect(node)))
+        .map((earlier) => `“${render(what)}” is listed after “${render(earlier.what)}”`);
+    }),
+  );
+
 /** What opens a trouble of the node that it captures, and what closes that. */
 const TROUBLES: readonly (readonly [opens: RegExp, closes: (node: string) => string])[] = [
   [/^(\S+): the connection to \S+ is down$/, (node) => `^${node} (follows|is connected to|is master)`],

@@ -139,7 +139,7 @@ describe('the choice of a replica', () => {
 
   test.each([
     [{ priority: 200, offset: 900 }, 'best priority'],
-    [{ offset: 50 }, 'greatest offset'],
+    [{ offset: 50 }, 'highest offset'],
     [{}, 'smallest run id'],
     [{ priority: 0 }, 'only candidate'],
     [{ priority: 1, flags: ['s_down'] }, 'only candidate'],

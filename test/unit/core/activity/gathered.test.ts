@@ -135,18 +135,19 @@ describe('an operation', () => {
     tell(activity, 'stop', 1, 1200);
     activity.add(ended(2000, begun));
     tell(activity, 'stop', 0, 5100);
-    expect(shown(activity)).toEqual(['n0 paused', 'n1 stopped', 'Stopped', 'n0 stopped']);
+    expect(shown(activity)).toEqual(['Stopped', 'n0 paused', 'n1 stopped', 'n0 stopped']);
   });
 
-  test('is filed when it ends, however much has happened meanwhile', () => {
+  test('gets its result, and stands before what happened meanwhile, however much that is', () => {
     const activity = new ActivityLog();
     const begun = operation(1000, ['end'], [0]);
     activity.add(begun);
     for (let n = 0; n < 150; n++) tell(activity, n % 2 ? 'unpause' : 'pause', 1, 2000 + n * 4000);
     activity.add(ended(900_000, begun));
-    expect(newest(activity)).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
+    const [oldest] = activity.latestEntries(200);
+    expect(oldest).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
     expect(activity.latestEntries(200).map(words)).not.toContain('Stopping');
-    expect(sortActivityNewestFirst(activity.latestEntries(200))[0]).toBe(newest(activity));
+    expect(sortActivityNewestFirst(activity.latestEntries(200)).at(-1)).toBe(oldest);
   });
 
   test('keeps its step when that step is also listed as the cause of a failover', () => {

@@ -68,12 +68,14 @@ test('processes that know different things of a loss end with one entry that has
   await window.activityLogs.addLoss('t', discarded({ writes: { least: 40, most: 40 } }));
   await command.activityLogs.addLoss('t', discarded({ bytes: 2000, backup: 'kept', at: NOW - 500 }));
   expect(command.said()).toEqual([
-    'new: n0 discarded writes that it had acknowledged; the backup "kept" has its data',
+    'new: n0 discarded writes that it had acknowledged; its previous data is in the backup “kept”',
   ]);
   command.activityLogs.merge('t', window.stored());
   await command.poll();
   window.activityLogs.merge('t', command.stored());
-  const whole = ['new: n0 discarded 40 writes that it had acknowledged; the backup "kept" has its data'];
+  const whole = [
+    'new: n0 discarded 40 writes that it had acknowledged; its previous data is in the backup “kept”',
+  ];
   expect([window.said(), command.said()]).toEqual([whole, whole]);
 });
 
@@ -95,7 +97,7 @@ test('the proof that a master had no writes overrules every doubt', async () => 
   await activityLogs.addLoss('t', discarded({ writes: { least: 0 }, bytes: 98 }));
   await activityLogs.addLoss('t', discarded({ writes: { least: 0, most: 0 } }));
   await activityLogs.addLoss('t', discarded({ writes: { least: 0, most: 3 } }));
-  expect(said()).toEqual(['seen: n0 had no write that n1 lacks, so nothing was lost']);
+  expect(said()).toEqual(['seen: n1 already had all the writes of n0, so nothing was lost']);
   expect(await activityLogs.findLosses('t')).toEqual([]);
 });
 

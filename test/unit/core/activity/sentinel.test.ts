@@ -34,9 +34,9 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
       `${old} → ${promoted}: a new master after T`,
       `${old} started`,
       `All sentinels: ${old} responds again`,
-      `${old} is turned back into a replica`,
+      `${old} is reconfigured as a replica`,
       `${promoted} → ${old}: failed over within T`,
-      `${promoted} is turned back into a replica`,
+      `${promoted} is reconfigured as a replica`,
     ]);
   });
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PollResult } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
+import { describePromotionLag } from '../../../../src/topologies/failover/failover';
 import type { RoleSwitchPlan } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
@@ -135,6 +136,10 @@ describe('replication', () => {
     expect(plan.promotions.map((p) => [p.to.name, p.method, p.behindBytes])).toEqual([
       ['n2', 'promote', 0],
       ['n1', 'promote', 60],
+    ]);
+    expect(said(plan.promotions.map(describePromotionLag))).toEqual([
+      'not behind any other replica',
+      '60 B behind the most up-to-date replica',
     ]);
     expect(planFailover(t, 't/n0')).toEqual(plan);
     expect(planFailover(t, 't/n1')).toMatchObject({ promotions: [{ to: { name: 'n1' } }] });

@@ -202,7 +202,7 @@ describe('a master that goes on beside its heir', () => {
     end(true);
     poll();
     expect(told()).toEqual([
-      'n0 discarded 300 writes that it had acknowledged; the backup "n0 before" has its data',
+      'n0 discarded 300 writes that it had acknowledged; its previous data is in the backup “n0 before”',
     ]);
     expect(losses.map((loss) => lossToActivityEntry(loss, 'sentinel').loss)).toEqual(['new']);
   });
@@ -239,7 +239,7 @@ describe('a master that goes on beside its heir', () => {
     poll();
     const { what, details = [] } = lossToActivityEntry(losses[1] as DataLoss, 'sentinel');
     expect([what, ...details].map((one) => render(one)).join(' ')).toMatch(
-      /the backup "kept".*a split brain/,
+      /the backup “kept”.*a split brain/,
     );
   });
 
@@ -333,7 +333,7 @@ describe('a master that exits', () => {
 
   test('may have lost writes if it was killed while clients wrote', () => {
     replace(137);
-    expect(told()).toEqual(['n0 failed while clients wrote; whether its last writes reached n1 is unknown']);
+    expect(told()).toEqual(['n0 failed while clients were writing; its last writes may not have reached n1']);
   });
 
   test('loses nothing if no client wrote', () => {

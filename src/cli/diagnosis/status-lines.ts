@@ -24,8 +24,9 @@ import {
   CANNOT_CONNECT_MESSAGES,
   CLIENT_LOCATION_LABELS,
   describeAccessVerdict,
-  findClientLocationToWarnAbout,
+  describeClientAccess,
   findFailingClientLocation,
+  summarizeClientAccess,
 } from '../../diagnosis/client-access/client-access';
 import type { Diagnosis } from '../../diagnosis/findings/diagnose';
 import { findingsRepairedByDefault } from '../../diagnosis/repair-plans/repair-rounds';
@@ -74,7 +75,7 @@ export function statusLines(status: StatusReport, isBrief: boolean): string[] {
     health.level === 'ok'
       ? [cannotConnectCaveat, describeNextStartCaveat(nextStart)]
       : [client && cannotConnectCaveat];
-  const isClientBlocked = findClientLocationToWarnAbout(access, client) !== undefined;
+  const isClientBlocked = access && summarizeClientAccess(access, client).isBlocked;
   const healthLine =
     healthHeadline(health, conditions, sourceHasAbility(topology, 'members') ? `${topology.name}: ` : '') +
     caveats.map((caveat) => (caveat ? `; ${renderForCli(caveat)}` : '')).join('');
@@ -141,7 +142,15 @@ function clientAccessLines(
   const isAccessUnknown =
     !access || (access.host.canConnect === 'unknown' && !findFailingClientLocation(access));
   if (isAccessUnknown && isBrief && !client && health.level !== 'ok') return [];
-  if (access) return accessLines(access);
+  if (access) {
+    const { line, isBlocked } = summarizeClientAccess(access, client);
+    if (isBlocked || client || !isBrief) return accessLines(access);
+    // A fix for this location follows, which needs its reason.
+    const failingOrigin = findFailingClientLocation(access);
+    return [line, ...(failingOrigin ? [describeClientAccess(access, failingOrigin)] : [])].flatMap((one) =>
+      wrapIfTerminal(renderForCli(one), '  '),
+    );
+  }
   return topology.origin === 'kubernetes'
     ? wrapIfTerminal('Clients: unknown (not tried): the ways to pods are not examined', '  ')
     : [];

@@ -63,6 +63,35 @@ export function describeAccessVerdict(access: ClientAccess, location: ClientOrig
 export const describeClientAccess = (access: ClientAccess, location: ClientOrigin): Text =>
   text('{0}: {1}', CLIENT_LOCATION_LABELS[location], describeAccessVerdict(access, location));
 
+const CANNOT_CONNECT_LINES: Readonly<Record<ClientOrigin, Text>> = {
+  host: text('Clients on this machine cannot connect'),
+  container: text('Clients in containers cannot connect'),
+  remote: text('Clients on other machines cannot connect'),
+};
+
+export interface ClientAccessSummary {
+  readonly line: Text;
+  /** Whether clients fail in a location that matters. Only then are all locations shown without a request. */
+  readonly isBlocked: boolean;
+}
+
+/** Client access in one line. It is short if all is well, and then speaks only of the location that was tried. */
+export function summarizeClientAccess(
+  access: ClientAccess,
+  requestedLocation?: ClientOrigin,
+): ClientAccessSummary {
+  const blockedLocation = findClientLocationToWarnAbout(access, requestedLocation);
+  if (blockedLocation) return { line: CANNOT_CONNECT_LINES[blockedLocation], isBlocked: true };
+  const location = requestedLocation ?? 'host';
+  const { canConnect, wasConnectionTried, reason } = access[location];
+  if (location !== 'host' || canConnect !== 'yes' || !wasConnectionTried || reason)
+    return { line: describeClientAccess(access, location), isBlocked: false };
+  const line = findFailingClientLocation(access, requestedLocation)
+    ? text('Clients can connect from here, but not from other machines')
+    : text('Clients can connect from here');
+  return { line, isBlocked: false };
+}
+
 export const ACCESS_FIX_HEADINGS: Readonly<Record<ClientOrigin, Text>> = {
   host: text('For a client on this machine'),
   container: text('For a client in a container'),

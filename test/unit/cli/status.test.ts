@@ -5,6 +5,7 @@ import { connectionOptionsToRepeat } from '../../../src/cli/core/options';
 import { findingLines } from '../../../src/cli/diagnosis/finding-lines';
 import { statusLines } from '../../../src/cli/diagnosis/status-lines';
 import { topologyHealthWithFindings } from '../../../src/core/model/health/topology-health';
+import type { ClientAccess, ClientOrigin } from '../../../src/core/model/observed/client-access';
 import type { NextStartPrediction } from '../../../src/core/model/observed/next-start';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render, text } from '../../../src/core/model/text';
@@ -47,6 +48,45 @@ function printed(t: TopologySnapshot, isBrief = true, next?: NextStartPrediction
   };
   return statusLines(status, isBrief).join('\n').split('\n');
 }
+
+const TRIED = { canConnect: 'yes', wasConnectionTried: true } as const;
+const FAILS = { canConnect: 'no', wasConnectionTried: false, reason: text('it is sent astray') } as const;
+const CLOSED = { ...FAILS, isIntentionallyClosed: true };
+
+function clientLines(changes: Partial<ClientAccess>, isBrief = true, clientOrigin?: ClientOrigin): string[] {
+  const t = cluster();
+  const clientAccess = { localHostName: 'vm', host: TRIED, container: CLOSED, remote: CLOSED, ...changes };
+  const health = topologyHealthWithFindings(t, []);
+  const status = { topology: t, name: t.name, findings: [], health, failoverConditions: [] };
+  const lines = statusLines({ ...status, clientAccess, clientOrigin }, isBrief);
+  return lines.slice(1, lines.indexOf('')).map((line) => line.trim());
+}
+
+test('that clients can connect is one short line, unless the three places are asked for', () => {
+  expect(clientLines({})).toEqual(['Clients can connect from here']);
+  expect(clientLines({}, false)).toHaveLength(3);
+  expect(clientLines({}, true, 'container')).toHaveLength(3);
+});
+
+test('the three places appear when one that matters fails', () => {
+  expect(clientLines({ host: FAILS })).toHaveLength(3);
+  expect(clientLines({ container: FAILS })).toHaveLength(3);
+  expect(clientLines({ remote: FAILS })).toEqual([
+    'Clients can connect from here, but not from other machines',
+    'A client on another machine: cannot connect (worked out): it is sent astray',
+  ]);
+});
+
+test.each([
+  [{ ...TRIED, wasConnectionTried: false }, 'can connect (worked out)'],
+  [
+    { ...TRIED, reason: text('only for reads') },
+    'can connect (tried from the computer “vm”), but only for reads',
+  ],
+  [{ ...FAILS, canConnect: 'unknown' }, 'unknown (not tried): it is sent astray'],
+] as const)('the line on clients claims no more than was tried: %#', (host, verdict) => {
+  expect(clientLines({ host })).toEqual([`A client on this machine: ${verdict}`]);
+});
 
 const withHole = () => cluster({ slots: (id) => (id === 'a' ? [[0, 5000]] : undefined) });
 

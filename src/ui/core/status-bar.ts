@@ -13,6 +13,7 @@ import type { TopologyLocks } from '../../core/sessions/topology-locks';
 import { runningDrills } from '../../drills/drill/running-drills';
 import type { CommandId } from '../command-ids';
 import { localize, t } from './localize';
+import { fitStatusText } from './status-bar-text';
 import { exerciseIcon, healthLevelLabel } from './tree/topology-rows';
 
 const LEVELS_WORST_FIRST: readonly HealthLevel[] = ['error', 'warning', 'pending', 'ok', 'off'];
@@ -24,12 +25,6 @@ const ICON_BY_LEVEL: Readonly<Record<HealthLevel, string>> = {
   ok: 'database',
   off: 'database',
 };
-
-/**
- * The longest text that is shown, in characters; instead of a longer one, a word says how bad it is. The status bar cuts
- * nothing off: a long item pushes others out.
- */
-const MAX_TEXT_LENGTH = 60;
 
 const OPEN_DASHBOARD_COMMAND: CommandId = 'redisTopologyLab.openDashboard';
 
@@ -94,17 +89,24 @@ function statusOf(
   const tooltip = withTopologyName(topology, localize(sentence));
   // An outage that a drill causes is intended, and must not look like a real one.
   if (runningDrills.get(topology.id))
-    return { level: 'pending', label: t('Failure drill on {0}', topology.name), tooltip };
+    return {
+      level: 'pending',
+      label: fitStatusText(t('Failure drill on {0}', topology.name), topology),
+      tooltip,
+    };
   const runningOperation = locks.currentOperation(topology);
   if (runningOperation && !isWarningOrError(level))
     return {
       level: 'pending',
-      label: labelOrShortFallback(localize(runningOperation), topology, 'pending'),
+      label: fitStatusText(localize(runningOperation), topology),
       tooltip,
     };
   return {
     level,
-    label: labelOrShortFallback(describeWorstProblem(topology, state), topology, level),
+    label: fitStatusText(
+      describeWorstProblem(topology, state) ?? withTopologyName(topology, healthLevelLabel(level)),
+      topology,
+    ),
     tooltip,
     ...(!state.operationTitle && exerciseIcon(level, topology)),
   };
@@ -131,19 +133,7 @@ function describeWorstProblem(
 
 /** Servers that are watched by address are named after one of them, which the sentence may begin with. */
 const withTopologyName = ({ name }: TopologySnapshot, sentence: string): string =>
-  sentence.startsWith(`${name} `) ? sentence : t('{0}: {1}', truncateName(name), sentence);
-
-const labelOrShortFallback = (
-  label: string | undefined,
-  { name }: TopologySnapshot,
-  level: HealthLevel,
-): string =>
-  label !== undefined && label.length <= MAX_TEXT_LENGTH
-    ? label
-    : t('{0}: {1}', truncateName(name), healthLevelLabel(level));
-
-/** A small window cuts off the end of the item, which is the state. */
-const truncateName = (name: string): string => (name.length > 24 ? `${name.slice(0, 23)}…` : name);
+  sentence.startsWith(`${name} `) ? sentence : t('{0}: {1}', name, sentence);
 
 /** Takes the statuses of topologies that have the same level. */
 function summarizeStatuses([first, ...rest]: readonly TopologyStatus[]): string {

@@ -9,6 +9,9 @@ import { showStatusBar } from '../../../../../src/ui/core/status-bar';
 import { statusBarItems } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 import { put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
+import { splitBrain } from '../../../../page/snapshots/partition';
+
+const LONG_NAME = 'customer-session-cache-staging-eu-west-1';
 
 let sessions: EngineSessions;
 let locks: TopologyLocks;
@@ -52,8 +55,22 @@ test('the status bar says in words how the topologies are, the worst first', () 
 });
 
 test('a long name gives way to the state, which a small window would cut off', () => {
-  put(sessions.main, named('customer-session-cache-staging-eu-west-1', ...healthy));
+  put(sessions.main, named(LONG_NAME, ...healthy));
   expect(shown()).toBe('$(database) customer-session-cache-…: healthy');
+});
+
+test.each([
+  ['sessions', 'sessions: Split brain: 6379 and 6380 are both master'],
+  [LONG_NAME, 'customer-se…: Split brain: 6379 and 6380 are both master'],
+])('the status bar names a split brain of %s', (name, expected) => {
+  put(sessions.main, JSON.parse(JSON.stringify(splitBrain()).replaceAll('sessions', name)));
+  expect(shown()).toBe(`$(error) ${expected}`);
+});
+
+test('with a long name, the status bar still says which node is down', () => {
+  const down = observed(0, noAnswer, { ...stopped, name: `${LONG_NAME}-6379` });
+  put(sessions.main, named(LONG_NAME, down, observed(1, replica(0, 'down'))));
+  expect(shown()).toBe('$(error) customer-session-cache-…: 6379 is down');
 });
 
 test('an outage is called a drill while that runs, and an error if it outlasts the drill', async () => {
@@ -65,10 +82,10 @@ test('an outage is called a drill while that runs, and an error if it outlasts t
   expect(shown()).toBe('$(error) shop: n0 is down');
 });
 
-test('a status that is too long is shortened to “needs attention”, and the tooltip has all of it', () => {
+test('a status that is too long loses its end, and the tooltip has all of it', () => {
   const lone = observed(1, noAnswer, { ...stopped, name: 'a-replica-with-quite-a-long-name' });
   put(sessions.main, named('shop', observed(0, master()), lone));
-  expect(shown()).toBe('$(warning) shop: needs attention');
+  expect(shown()).toBe('$(warning) shop: n0 is master; 0 of 1 replicas in sync; …');
   expect(statusBarItems.at(-1)?.tooltip).toContain('a-replica-with-quite-a-long-name: stopped');
 });
 

@@ -3,6 +3,7 @@ import { peerReportOn } from '../src/core/model/poll-results/peer-reports';
 import type { NodeSnapshot } from '../src/core/model/snapshot';
 import { sourceHasAbility } from '../src/core/model/sources';
 import { lagBytes, nodeAddressOf, observedRole } from '../src/core/model/topology';
+import { onNodeClick } from './diagram/node-click';
 import { formatLocalNumber, localize, t } from './l10n';
 import { el, type VNode } from './rendering/elements';
 import { nodesInDisplayOrder, type RenderContext } from './state/render-context';
@@ -63,16 +64,18 @@ export function nodeTable(context: RenderContext): VNode {
   );
 }
 
-const nodeButton = (node: NodeSnapshot, { healthOf, pageActions }: RenderContext): VNode =>
+const nodeButton = (node: NodeSnapshot, context: RenderContext): VNode =>
   el(
     'button',
     {
       class: 'name',
       type: 'button',
       'data-node': node.id,
-      on: { click: () => pageActions.showInSidePanel({ kind: 'node', id: node.id }) },
+      on: {
+        click: (event: MouseEvent) => onNodeClick(event, node, context),
+      },
     },
-    statusIcon(healthOf(node).level),
+    statusIcon(context.healthOf(node).level),
     node.name,
   );
 

@@ -1,26 +1,32 @@
 import { SAMPLE_KEY_PREFIX } from '../src/core/model/sample-traffic';
+import type { TopologySnapshot } from '../src/core/model/snapshot';
 import type { PageTopologyAction } from '../src/protocol';
 import { formatLocalNumber, t } from './l10n';
 import type { VNodeChild } from './rendering/elements';
 import type { RenderContext } from './state/render-context';
 import { textButton } from './widgets/controls';
 
-/** The buttons for sample traffic, as the servers report it: it may come from another window or the command line. */
+const serversOf = ({ nodes }: TopologySnapshot) =>
+  nodes.flatMap(({ pollResult }) => (pollResult.kind === 'data' ? pollResult.server : []));
+
+/** The sample traffic as the servers report it: it may come from another window or the command line. */
+export const runningSampleTraffic = (snapshot: TopologySnapshot) =>
+  serversOf(snapshot).find(({ sampleTraffic }) => sampleTraffic)?.sampleTraffic;
+
+/** The buttons that start, change and stop sample traffic. */
 export function trafficControls({
   snapshot,
   currentOutage: outage,
   engineProblem,
   pageActions,
 }: RenderContext): VNodeChild[] {
-  const servers = snapshot.nodes.flatMap(({ pollResult }) =>
-    pollResult.kind === 'data' ? pollResult.server : [],
-  );
+  const servers = serversOf(snapshot);
   if (engineProblem || snapshot.state !== 'complete' || servers.length === 0) return [];
   const actionHandler = (action: PageTopologyAction) => () =>
     pageActions.runCommand({ name: 'topology', action });
   // Start and Stop share a key, so that the keyboard focus stays on the button.
   const toggleOptions = { key: 'traffic', kind: 'small' } as const;
-  const traffic = servers.find(({ sampleTraffic }) => sampleTraffic)?.sampleTraffic;
+  const traffic = runningSampleTraffic(snapshot);
   if (traffic) {
     const rate = formatLocalNumber(traffic.rate);
     return [

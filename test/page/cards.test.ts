@@ -10,6 +10,14 @@ import { THEMES } from './themes';
 
 const { open, shared } = pages();
 
+test.each([542, 922, 1082])('each of four shards shows its key count at %i px', async (width) => {
+  const o = await open({ width });
+  await o.show(cluster({ masters: 4 }));
+  const texts = await shape(o).locator('.node.master').allInnerTexts();
+  expect(texts).toEqual(Array(4).fill(expect.stringMatching(/\d keys/)));
+  await o.close();
+});
+
 const learning = (snapshot: PageSnapshot): PageSnapshot => ({
   ...snapshot,
   exercise: { shape: snapshot.shape, done: 0 },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PageSnapshot } from '../../src/protocol';
 import { type Opened, pages } from './open-page';
-import { answerConsole, card, consoleCalls, shape } from './parts';
+import { answerConsole, card, consoleCalls, shape, sidePanel } from './parts';
 import { cluster } from './snapshots/cluster';
 import { clusterSplitBrain, splitBrain } from './snapshots/partition';
 import { withNode } from './snapshots/replication';
@@ -87,6 +87,19 @@ test('the console stays on a node that the user has picked, also after the page 
   const again = await openConsole(REPLACED, await o.page.evaluate(() => window.kept));
   expect([await prompt(o), await prompt(again)]).toEqual(['6381', '6381']);
   for (const one of [o, again]) await one.close();
+});
+
+test('a click on a card chooses the console’s node and keeps the activity; another shows the details', async () => {
+  const o = await openConsole(HEALTHY);
+  await card(o, 'sessions-6381').click();
+  expect(await prompt(o)).toBe('6381');
+  expect(await sidePanel(o).locator('.activity').count()).toBe(1);
+  expect(await o.page.locator('#console-input:focus').count()).toBe(1);
+  await card(o, 'sessions-6381').click();
+  expect(await sidePanel(o).locator('.node-name').textContent()).toContain('6381');
+  await card(o, 'sessions-6380').click();
+  expect(await sidePanel(o).locator('.node-name').textContent()).toContain('6380');
+  await o.close();
 });
 
 test('Open Console follows the master if it was used on the master, and stays on a replica', async () => {

@@ -38,3 +38,14 @@ export const outOfView = (parts: Locator): Promise<string[]> =>
       })
       .map((part) => part.id || (part.textContent ?? '')),
   );
+
+/** The texts that reach beyond the column that they belong to, or beyond the page. */
+export const textsOffThePage = ({ page }: Opened): Promise<string[]> =>
+  page.locator('.header, .side, .shape, .side-panel').evaluateAll((columns) =>
+    columns.flatMap((column) => {
+      const edge = Math.min(column.getBoundingClientRect().right, innerWidth) + 1;
+      return [...column.querySelectorAll('p, dd, h2, summary, .what, .whole, .btn')]
+        .filter((part) => part.checkVisibility() && part.getBoundingClientRect().right > edge)
+        .map((part) => part.textContent ?? '');
+    }),
+  );

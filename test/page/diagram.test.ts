@@ -94,7 +94,7 @@ test('from each sentinel a band leads to the node that it calls master', async (
 });
 
 test('a click or Enter opens a node in the side panel, arrow keys move between nodes, Escape leads back', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(cluster());
   await row(o, 'orders-7003').click();
   expect(await selected(o)).toBe('orders/orders-7003');
@@ -216,6 +216,7 @@ test('what the side panel shows and how the picture is seen outlive a page that 
     consoleNode: 'orders/orders-7000',
   });
   await row(o, 'orders-7004').click();
+  await node(o, 'orders-7004').press('Enter');
   await button(shape(o), 'Show as Table').click();
   const kept = await o.page.evaluate(() => window.kept);
   await o.close();

@@ -9,7 +9,7 @@ import { fiveMinutes } from './snapshots/history';
 import { running } from './snapshots/migration';
 import { replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
-import { cutOff, linkDown, locked, notAsked, stopped } from './snapshots/states';
+import { cutOff, linkDown, locked, notAsked, stopped, unreachable } from './snapshots/states';
 
 const { open } = pages();
 
@@ -322,7 +322,7 @@ test('a fact beside a long name is shown whole or not at all', async () => {
   await o.close();
 });
 
-test('a client that cannot connect is named in the header, and its cure is one click away', async () => {
+test('a client that cannot connect is named in the header, and the side panel opens at its cure', async () => {
   const o = await open();
   await o.show(sentinel());
   const what = (words: string) => text('{0}', words);
@@ -335,9 +335,11 @@ test('a client that cannot connect is named in the header, and its cure is one c
     reason: what('no port is published'),
   } as const;
   await o.send({ kind: 'access', access: { localHostName: 'laptop', host, container, remote } });
-  await sidePanel(o)
-    .getByText('A client on this machine: can connect (tried from the computer “laptop”)')
-    .waitFor();
+  expect(await sidePanel(o).locator('.access').innerText()).toBe('Clients can connect from here');
+  const summary = sidePanel(o).locator('.access summary');
+  await summary.click();
+  await sidePanel(o).getByText('can connect (tried from the computer “laptop”)').waitFor();
+  await summary.click();
   expect(await header(o).textContent()).not.toContain('cannot connect');
   const cure = {
     nodes: [
@@ -364,9 +366,9 @@ test('a client that cannot connect is named in the header, and its cure is one c
       },
     },
   });
-  await header(o).getByText('Plain clients cannot connect').waitFor();
+  await header(o).getByText('Clients on this machine cannot connect').waitFor();
   expect(await header(o).getAttribute('class')).toBe('header warning');
-  await sidePanel(o).locator('.access summary', { hasText: 'it is sent astray' }).click();
+  await sidePanel(o).getByText('it is sent astray').waitFor();
   await sidePanel(o).getByText('# <b>main</b> -p 7001:6379').waitFor();
   await sidePanel(o).getByText('172.18.0.2:6379 → 127.0.0.1:7001').waitFor();
   await o.page.screenshot({ path: 'test-results/page/client-access.png' });
@@ -376,6 +378,14 @@ test('a client that cannot connect is named in the header, and its cure is one c
   await sidePanel(o).getByText('Publish them.').waitFor();
   expect(await sidePanel(o).textContent()).not.toContain('7001:6379');
   expect(await o.offences()).toEqual([]);
+  await o.close();
+});
+
+test('while no sentinel responds, the header does not guess the name of their master', async () => {
+  const o = await open();
+  const nodes = sentinel().nodes.map((one) => (one.intendedRole === 'sentinel' ? unreachable()(one) : one));
+  await o.show({ ...sentinel(), nodes });
+  expect(await header(o).locator('.cell.last dt').textContent()).toBe('Connect to the sentinels');
   await o.close();
 });
 

@@ -140,6 +140,8 @@ test('specific slots are taken from their current owners, and an invalid range i
   expect(await shares(o)).toEqual(['5,461 → 5,451', '5,462 → 5,461', '5,461 → 5,472']);
   await input(o, 'move-ranges').fill('0-9 16384');
   await expect.poll(() => form(o).textContent()).toContain('Enter slots');
+  await input(o, 'move-ranges').fill('6,000-6,500');
+  await expect.poll(() => form(o).textContent()).toContain('Leave out thousands separators');
   await o.close();
 });
 

@@ -40,8 +40,8 @@ test('the sides of a cluster dispute the same slots, and each counts the masters
   await o.show(clusterSplitBrain());
   expect((await headerWords(o)).says).toMatch(/ are both master of the same slots$/);
   expect(await shape(o).locator('dd:last-child').allTextContents()).toEqual([
-    'no majority (1 of the 3 masters that it knows)',
-    'a majority (3 of the 3 masters that it knows)',
+    'no majority (1 of 3 known masters)',
+    'a majority (3 of 3 known masters)',
   ]);
   await o.close();
 });
@@ -49,9 +49,10 @@ test('the sides of a cluster dispute the same slots, and each counts the masters
 test('the nodes that the user chose are cut off, even as the larger side, and their majority names why it is down', async () => {
   const o = await open();
   await o.show(majorityCutOff());
+  expect((await headerWords(o)).says).toBe('Network partition: 4 nodes are cut off');
   expect(await side(o, 'Cut off').locator('.node').count()).toBe(4);
   expect((await side(o, 'Cut off').locator('dd').allTextContents()).slice(2)).toEqual([
-    'a majority (2 of the 3 masters that it knows)',
+    'a majority (2 of 3 known masters)',
     'no replica has taken over the slots of orders-7004, and cluster-require-full-coverage is yes',
   ]);
   expect(await side(o, 'The other nodes').locator('dd').last().textContent()).toMatch(/^no majority/);
@@ -80,7 +81,7 @@ test('a backup is promised, except in an exercise', async () => {
   const o = await open();
   const said = () => shape(o).locator('.sole-writes').textContent();
   await o.show(splitBrain());
-  expect(await said()).toMatch(/Heal Partition keeps them in a backup\.Show Lost Writes$/);
+  expect(await said()).toMatch(/Heal Partition makes a backup first\.Show Lost Writes$/);
   await o.show({ ...splitBrain(), exercise: { shape: 'sentinel', done: 6 } });
   expect(await said()).toMatch(/a replica of sessions-6380\.Show Lost Writes$/);
   await shape(o).getByRole('button', { name: 'Show Lost Writes' }).click();

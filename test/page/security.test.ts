@@ -53,7 +53,7 @@ test('markup and script in names, values and errors are text everywhere', async 
       now: NOW,
     });
     await send({ kind: 'engine', engineError: text('{0}', EVIL) });
-    await page.locator('.shape .name').first().click();
+    await page.locator('.shape .name').first().press('Enter');
     await page.locator('.side-panel .strip .btn').first().click();
     const id = await page.evaluate(() => window.sent.length);
     for (let i = 1; i <= id; i++) await send({ kind: 'reply', id: i, result: { ok: false, message: EVIL } });

@@ -189,5 +189,5 @@ function inputHint(node: NodeSnapshot, context: RenderContext): string {
   }
   if (waitingCount > 0) return t('Commands waiting for their turn: {0}', waitingCount);
   if (model.lineQueues.isBusy(node.id)) return t('Waiting for the reply…');
-  return t('Enter runs · Tab completes · ↑ recalls · Esc cancels');
+  return t('Enter to run · Tab to complete · ↑ for history · Esc to cancel');
 }

@@ -51,8 +51,8 @@ const PROMPT_HEIGHT = 50;
 let lastLayout = { bottom: 0, height: 0 };
 
 /**
- * Lets the console grow down to the edge of the window. Where that is too little, it grows further, and the page
- * scrolls along with whoever is typing, unless they have scrolled away.
+ * Lets the console grow until it, or the chart below it, reaches the edge of the window. Where that is too little, it
+ * grows further, and the page scrolls along with whoever is typing, unless they have scrolled away.
  */
 export function fitConsoleToWindow(pane: Element): void {
   // A new console is not in the document yet.
@@ -64,6 +64,10 @@ export function fitConsoleToWindow(pane: Element): void {
     const topInStage = pane.getBoundingClientRect().top - diagram.getBoundingClientRect().top;
     const heightAboveConsole = Math.ceil(cols.offsetTop + topInStage);
     (pane as HTMLElement).style.setProperty('--above', `${heightAboveConsole}px`);
+    // A learner needs the replies more than the chart.
+    const plot = cols.querySelector('.sheet:not(.learning) .plot');
+    const heightBelow = plot ? plot.getBoundingClientRect().bottom - pane.getBoundingClientRect().bottom : 0;
+    (pane as HTMLElement).style.setProperty('--below', `${Math.round(heightBelow)}px`);
     const currentLayout = { bottom: heightAboveConsole + pane.clientHeight, height: innerHeight };
     const wasInView = lastLayout.bottom - PROMPT_HEIGHT <= scrollY + lastLayout.height;
     const hasMovedTowardEdge =

@@ -62,7 +62,7 @@ export function diagram(context: RenderContext): VNode {
   const partition = asTable ? undefined : observedPartitionOf(snapshot);
   const children = partition
     ? [
-        sectionHeading('shape-title', t('What each side believes'), undefined, tableToggle),
+        sectionHeading('shape-title', t('What each side sees'), undefined, tableToggle),
         partitionDiagram(partition, context),
       ]
     : shape === 'cluster' && !asTable

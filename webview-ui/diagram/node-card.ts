@@ -1,4 +1,4 @@
-import { containerCapabilities, displayRoleOf, nodeCapabilities } from '../../src/core/model/capabilities';
+import { displayRoleOf, nodeCapabilities } from '../../src/core/model/capabilities';
 import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { formatBytes } from '../../src/core/model/format';
 import { describeNode, describeUnusualNodeState } from '../../src/core/model/health/describe';
@@ -18,10 +18,11 @@ import { nodeSparkline } from '../throughput-chart';
 import { iconButton, openContextMenu, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { healthLevelName } from '../widgets/status-icon';
+import { onNodeClick } from './node-click';
 import { consoleNodeIndicator, isShownAsDown, isStoppedWithTopology, nodeStateIcon } from './node-icons';
 
 /**
- * A node's card. Clicking it shows the node's details; its context menu has the node's actions.
+ * A node's card. Its context menu has the node's actions.
  * @param indent 0 for a master, 1 for its replicas, and more for replicas of replicas
  */
 export function nodeCard(node: NodeSnapshot, renderContext: RenderContext, indent = 0): VNode {
@@ -66,10 +67,10 @@ export function nodeCard(node: NodeSnapshot, renderContext: RenderContext, inden
         preventDefaultContextMenuItems: true,
       }),
       on: {
-        click: ({ target }: MouseEvent) => {
+        click: (event: MouseEvent) => {
           // Whoever selects an address to copy it does not mean to leave the console's node.
-          if ((target as Element).matches('.address') && getSelection()?.isCollapsed === false) return;
-          pageActions.showInSidePanel({ kind: 'node', id: node.id });
+          if ((event.target as Element).matches('.address') && getSelection()?.isCollapsed === false) return;
+          onNodeClick(event, node, renderContext);
         },
       },
     },
@@ -137,10 +138,10 @@ type CardLines = readonly (readonly VNodeChild[])[];
 function withStartButton(
   detailLines: CardLines,
   node: NodeSnapshot,
-  { pageActions, engineProblem, runningActionOf, runningDrill }: RenderContext,
+  { pageActions, engineProblem, runningActionOf, runningDrill, snapshot }: RenderContext,
 ): CardLines {
-  if (!containerCapabilities(node).includes('startable') || runningDrill?.victim === node.name)
-    return detailLines;
+  const isStartable = nodeCapabilities(displayRoleOf(node), node, snapshot).includes('startable');
+  if (!isStartable || runningDrill?.victim === node.name) return detailLines;
   const start = (event: MouseEvent): void => {
     event.stopPropagation();
     pageActions.runCommand({ name: 'node', node: node.id, action: 'start' });
@@ -266,7 +267,7 @@ function statisticLines(node: NodeSnapshot, renderContext: RenderContext): CardL
   return [
     problemLine ?? [
       el('span', {}, slotCountLabel(node, renderContext)),
-      el('span', { class: 'wide' }, keyCountLabel),
+      el('span', { class: 'key-count' }, keyCountLabel),
     ],
     [offsetLabel, ...rateParts],
   ];

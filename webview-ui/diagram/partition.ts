@@ -30,7 +30,7 @@ export function partitionDiagram(partition: ObservedPartition, context: RenderCo
     'div',
     { key: 'partition', class: 'partition' },
     sidePane('cut-off', t('Cut off'), cutOffSide, partition, context),
-    el('p', { class: 'cut-line' }, t('Only clients cross this line')),
+    el('p', { class: 'cut-line' }, t('Only clients can cross this line')),
     sidePane('rest', t('The other nodes'), otherSide, partition, context),
   );
 }
@@ -114,13 +114,13 @@ function sideViewList(
   const votesLabel =
     votes &&
     (isCluster
-      ? t('{0} of the {1} masters that it knows', votes.here, votes.all)
+      ? t('{0} of {1} known masters', votes.here, votes.all)
       : t('{0} of {1} sentinels', votes.here, votes.all));
   return el(
     'dl',
     {},
     ...row(isCluster ? t('Masters') : t('Master'), namesOf(orderedMasters), 'believed'),
-    ...row(t('Considers down'), namesOf(down)),
+    ...row(t('Seen as down'), namesOf(down)),
     ...(votesLabel
       ? row(
           isCluster ? t('Reaches') : t('Votes'),
@@ -147,10 +147,14 @@ function unreplicatedWritesNote(
     { key: `writes ${node.id}`, class: 'sole-writes' },
     el('strong', {}, localize(describeWriteCount(node.unreplicatedWrites))),
     ...withUnbreakableNames(
-      t('Only {0} has them. It discards them when it becomes a replica of {1}.', node.name, successor.name),
+      t(
+        'Stored only on {0}, and discarded when that node becomes a replica of {1}.',
+        node.name,
+        successor.name,
+      ),
     ),
     !healsWithoutBackup &&
-      el('span', { class: 'way-back' }, t('{0} keeps them in a backup.', actionLabel('heal'))),
+      el('span', { class: 'way-back' }, t('{0} makes a backup first.', actionLabel('heal'))),
     // Reading them holds up clients for a moment, which a drill would measure.
     !runningDrill &&
       el(

@@ -119,7 +119,9 @@ function phasesAndTicks(
     el(
       'div',
       { class: 'ticks', 'aria-hidden': 'true' },
-      ...ticks.map((s) => el('span', { css: { left: percentOf(scale(s * 1000)) } }, t('{0} s', s))),
+      ...ticks.map((s) =>
+        el('span', { css: { '--at': `${(scale(s * 1000) * 100).toFixed(2)}cqw` } }, t('{0} s', s)),
+      ),
     ),
   ];
 }

@@ -1,9 +1,9 @@
 import { findPublishedAddress } from '../../src/core/model/addresses/addresses';
-import { monitoredMasterName } from '../../src/core/model/health/node-health';
+import { knownMasterName } from '../../src/core/model/health/node-health';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { authoritativeMaster } from '../../src/core/model/topology';
-import { findClientLocationToWarnAbout } from '../../src/diagnosis/client-access/client-access';
-import { t } from '../l10n';
+import { summarizeClientAccess } from '../../src/diagnosis/client-access/client-access';
+import { localize, t } from '../l10n';
 import { el, type VNodeChild } from '../rendering/elements';
 import type { RenderContext } from '../state/render-context';
 import { copyButton } from '../widgets/copy';
@@ -20,19 +20,11 @@ function clientEntryNodes({ snapshot, structure }: RenderContext): readonly (Nod
 }
 
 function connectCaption({ snapshot, clientAccess: access }: RenderContext): VNodeChild[] {
-  const blockedLocation = findClientLocationToWarnAbout(access);
-  if (blockedLocation)
-    return [
-      statusIcon('warning'),
-      blockedLocation === 'host'
-        ? t('Plain clients cannot connect')
-        : t('Clients in containers cannot connect'),
-    ];
-  return [
-    snapshot.shape === 'sentinel'
-      ? t('Connect to the sentinels of “{0}”', monitoredMasterName(snapshot))
-      : t('Connect to'),
-  ];
+  const summary = access && summarizeClientAccess(access);
+  if (summary?.isBlocked) return [statusIcon('warning'), localize(summary.line)];
+  if (snapshot.shape !== 'sentinel') return [t('Connect to')];
+  const masterName = knownMasterName(snapshot);
+  return [masterName ? t('Connect to the sentinels of “{0}”', masterName) : t('Connect to the sentinels')];
 }
 
 /** The cell with the addresses that a client needs to connect. */

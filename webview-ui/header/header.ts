@@ -40,6 +40,7 @@ import { exerciseHeadline, exerciseTaskText } from './exercise';
 import { dataLossBanner } from './loss';
 import { partitionHeader } from './partition';
 import { type HeaderContent, type HeaderTone, labeledTextCells, labeledValueCell } from './parts';
+import { observeHeaderHeights } from './sticky';
 
 const ICONS_BY_TONE: Readonly<Record<HeaderTone, IconName>> = {
   ok: 'pass-filled',
@@ -65,10 +66,19 @@ export function stateHeader(context: RenderContext): VNode {
   const hasLossDespiteOk = lossBanner !== undefined && tone === 'ok';
   return el(
     'section',
-    { key: 'header', class: `header ${hasLossDespiteOk ? 'warning' : tone}`, 'aria-label': t('State') },
-    icon(hasLossDespiteOk ? ICONS_BY_TONE.warning : iconName, 'sign'),
-    el('p', { key: 'says', class: 'says', role: 'status', title }, sentence),
-    el('div', { key: 'aside', class: 'aside' }, ...trailingControls),
+    {
+      key: 'header',
+      class: `header ${hasLossDespiteOk ? 'warning' : tone}`,
+      'aria-label': t('State'),
+      afterRender: observeHeaderHeights,
+    },
+    el(
+      'div',
+      { key: 'headline', class: 'headline' },
+      icon(hasLossDespiteOk ? ICONS_BY_TONE.warning : iconName, 'sign'),
+      el('p', { key: 'says', class: 'says', role: 'status', title }, sentence),
+      el('div', { key: 'aside', class: 'aside' }, ...trailingControls),
+    ),
     cells,
     lossBanner,
   );

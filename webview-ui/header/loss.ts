@@ -5,6 +5,16 @@ import { textButton } from '../widgets/controls';
 import { dataLossActions } from '../widgets/loss-actions';
 import { withUnbreakableNames } from '../widgets/unbreakable-names';
 
+let revealedLossId: string | undefined;
+
+/** Heal Partition can be clicked while the page is scrolled down, from where its result would not be seen. */
+function revealOnce(lossId: string): void {
+  if (lossId === revealedLossId) return;
+  revealedLossId = lossId;
+  const isTyping = document.querySelector<HTMLTextAreaElement>('#console-input:focus')?.value;
+  if (!isTyping) scrollTo(0, 0);
+}
+
 /**
  * The losses of data that the user has not dismissed. A certain loss comes before later ones that are only suspected.
  */
@@ -16,7 +26,7 @@ export function dataLossBanner({ activityEntries: events, pageActions }: RenderC
   const dismiss = (): void => void pageActions.callExtension({ name: 'dismissLosses', entries: [id] });
   return el(
     'div',
-    { key: 'loss', class: `loss ${severity}` },
+    { key: 'loss', class: `loss ${severity}`, afterRender: () => revealOnce(id) },
     el(
       'div',
       { role: 'alert' },

@@ -1,4 +1,9 @@
-import { countSlots, parseSlotRanges, SLOT_COUNT } from '../../src/core/model/slot-ranges';
+import {
+  countSlots,
+  hasThousandsSeparator,
+  parseSlotRanges,
+  SLOT_COUNT,
+} from '../../src/core/model/slot-ranges';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import type { SlotMoveForm } from '../../src/protocol';
@@ -181,11 +186,17 @@ function reshardRequest(
     if (count === undefined) return t('Enter a number of slots, such as 1000.');
     return { ...request, slots: { count } };
   }
+  if (hasThousandsSeparator(draft.ranges))
+    return t(
+      'Leave out thousands separators, and put a comma and a space between slots, as in 6000-6500, 7000.',
+    );
   const ranges = parseSlotRanges(draft.ranges);
   return ranges ? { ...request, slots: { ranges } } : t('Enter slots, such as 0-99, 7000.');
 }
 
 function rebalanceRequest(draft: SlotMoveDraft, masters: MasterSlotsList): MigrationRequest | string {
+  if (masters.some(({ id }) => /^[1-9]\d{0,2},\d{3}$/.test(weightInputOf(draft, id).trim())))
+    return t('Leave out thousands separators in weights, as in 1000 or 1.5.');
   const parseDecimal = (input: string) =>
     /^\d+([.,]\d+)?$/.test(input) ? Number(input.replace(',', '.')) : Number.NaN;
   const weights = Object.fromEntries(

@@ -5,5 +5,7 @@ const MIN_VISIBLE_HEIGHT = 120;
 export function scrollIntoViewIfHidden(element: Element | null): void {
   if (!element) return;
   const { top } = element.getBoundingClientRect();
-  if (top < 0 || top + MIN_VISIBLE_HEIGHT > innerHeight) element.scrollIntoView({ block: 'center' });
+  const headlineBottom = document.querySelector('.headline')?.getBoundingClientRect().bottom ?? 0;
+  if (top < headlineBottom || top + MIN_VISIBLE_HEIGHT > innerHeight)
+    element.scrollIntoView({ block: 'center' });
 }

@@ -2,9 +2,8 @@ import { CLIENT_ORIGINS, type ClientOrigin } from '../../src/core/model/observed
 import {
   accessFixSections,
   describeAccessVerdict,
-  describeClientAccess,
-  findClientLocationToWarnAbout,
   findFailingClientLocation,
+  summarizeClientAccess,
 } from '../../src/diagnosis/client-access/client-access';
 import { localize, t } from '../l10n';
 import { radioGroup } from '../migration/fields';
@@ -17,12 +16,19 @@ let chosenLocation: ClientOrigin | undefined;
 
 /**
  * One line on whether a client can connect. It expands to the three client locations, and the fix for the chosen one.
+ * It is open while a location that matters fails.
  */
-export function clientAccessDetails({ clientAccess: access, pageActions }: RenderContext): VNodeChild {
+export function clientAccessDetails({
+  clientAccess: access,
+  currentOutage,
+  pageActions,
+}: RenderContext): VNodeChild {
   if (!access) return undefined;
   const location = chosenLocation ?? findFailingClientLocation(access) ?? 'host';
   const { suggestedFix: accessFix } = access[location];
-  const isBlocked = findClientLocationToWarnAbout(access, chosenLocation) !== undefined;
+  const { line, isBlocked } = summarizeClientAccess(access, chosenLocation);
+  // The last try may have been before the outage, and the header says what clients see now.
+  if (currentOutage && access.host.canConnect === 'yes') return undefined;
   const question = t('Where does your client run?');
   const labelsByLocation = {
     host: t('On this machine'),
@@ -39,8 +45,13 @@ export function clientAccessDetails({ clientAccess: access, pageActions }: Rende
     );
   return el(
     'details',
-    { key: 'access', class: `access conditions${isBlocked ? ' no' : ''}` },
-    el('summary', {}, isBlocked && statusIcon('warning'), localize(describeClientAccess(access, location))),
+    {
+      key: 'access',
+      class: `access conditions${isBlocked ? ' no' : ''}`,
+      // The user's choice is left out, or choosing a location that works would close the list.
+      open: summarizeClientAccess(access).isBlocked,
+    },
+    el('summary', {}, isBlocked && statusIcon('warning'), localize(line)),
     el('p', { 'aria-hidden': 'true' }, question),
     radioGroup(
       'client-place',

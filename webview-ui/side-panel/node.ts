@@ -1,9 +1,4 @@
-import {
-  containerCapabilities,
-  discoveredCapabilities,
-  displayRoleOf,
-  nodeCapabilities,
-} from '../../src/core/model/capabilities';
+import { discoveredCapabilities, displayRoleOf, nodeCapabilities } from '../../src/core/model/capabilities';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { nodeAddressOf, observedRole, shardNodesOf } from '../../src/core/model/topology';
 import type { PageNodeAction } from '../../src/protocol';
@@ -77,7 +72,7 @@ export function nodePanel(node: NodeSnapshot, context: RenderContext): readonly 
 function nodeToolbar(node: NodeSnapshot, { pageActions, runningActionOf, snapshot }: RenderContext): VNode {
   if (!node.container)
     return copyButton(node.id, t('Copy Address'), () => nodeAddressOf(node) ?? node.name, pageActions.redraw);
-  const capabilities = new Set(containerCapabilities(node));
+  const capabilities = new Set(nodeCapabilities(displayRoleOf(node), node, snapshot));
   const isBusy = runningActionOf(node.id)?.kind === 'running';
   const needsPassword = discoveredCapabilities(node, snapshot).includes('locked');
   const actionHandler = (action: PageNodeAction) => () =>
@@ -108,7 +103,7 @@ function nodeToolbar(node: NodeSnapshot, { pageActions, runningActionOf, snapsho
   const menuContext = JSON.stringify({
     webviewSection: 'node',
     redisNode: node.id,
-    redisCan: nodeCapabilities(displayRoleOf(node), node, snapshot).join(' '),
+    redisCan: [...capabilities].join(' '),
     preventDefaultContextMenuItems: true,
   });
   return el(

@@ -10,7 +10,10 @@ export function partitionHeadline({
   sides: [cutOff],
   rivalMasters: [first, ...more],
 }: ObservedPartition): Text {
-  if (!first) return text('Network partition around {0}', shortNameList(cutOff.nodes));
+  if (!first)
+    return cutOff.nodes.length === 1
+      ? text('Network partition: {0} is cut off', shortNameList(cutOff.nodes))
+      : text('Network partition: {0} nodes are cut off', cutOff.nodes.length);
   if (more.length > 0) return text('Split brain: {0} shards have two masters each', more.length + 1);
   const [firstMaster, secondMaster] = first.masters;
   return claimedSlotsOf(firstMaster).length > 0

@@ -91,7 +91,7 @@ export function parseMessageToExtension(value: unknown): MessageToExtension<unkn
 export type PageSnapshot = Omit<TopologySnapshot, 'spec'>;
 
 /**
- * A node in an update. A cluster node's view of all the other nodes makes up most of its answer and seldom changes:
+ * A node in an update. A cluster node's view of all the other nodes makes up most of its poll result and seldom changes:
  * `same` stands for the view in the previous message.
  */
 export interface UpdatedNode extends Omit<NodeSnapshot, 'pollResult'> {

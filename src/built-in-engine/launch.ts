@@ -95,7 +95,7 @@ export function launchExec(
 }
 
 /**
- * The keeper: a shell that stays with a container's first process, reports its PID and writes down its exit code, so
+ * The supervisor: a shell that stays with a container's first process, reports its PID and writes down its exit code, so
  * that the code is known even if no engine was running at the time. The shell's own messages about killed programs are
  * kept out of the log.
  */
@@ -103,7 +103,7 @@ const SUPERVISOR_SCRIPT = `exec 5>&2 2>/dev/null
 (exec /bin/sh -c 'echo $$ >&3; exec "$@" 3>&- 4>&-' sh "$@" 2>&5 5>&-)
 echo $? >&4`;
 
-/** A container's first process and its keeper, as recorded on disk. */
+/** A container's first process and its supervisor, as recorded on disk. */
 export interface ContainerProcesses {
   readonly main: ProcessIdentity;
   readonly keeper: ProcessIdentity;
@@ -140,7 +140,7 @@ export async function launchContainer(
   const [mainPid] = await Promise.race([once(pidPipe, 'data'), supervisorExit.then(() => [])]);
   pidPipe.destroy();
   const processes = { main: identifyProcess(Number(mainPid)), keeper: identifyProcess(child.pid ?? 0) };
-  // Under proot, the keeper exits only after everything it started has.
+  // Under proot, the supervisor exits only after everything it started has.
   const ended = (hasRootPrivileges ? supervisorExit : waitForMainProcessExit(processes, outputFiles)).then(
     () => killRestAndReadExitCode(processes, outputFiles),
   );
@@ -152,7 +152,7 @@ export async function waitForAdoptedContainer(
   processes: ContainerProcesses,
   outputFiles: ContainerOutputFiles,
 ): Promise<number> {
-  // Nobody saw the keeper exit, so its session number may belong to other processes by now: signal nothing.
+  // Nobody saw the supervisor exit, so its session number may belong to other processes by now: signal nothing.
   if (!isProcessAlive(processes.keeper)) return readExitCode(outputFiles);
   await waitForMainProcessExit(processes, outputFiles);
   return killRestAndReadExitCode(processes, outputFiles);
@@ -174,6 +174,8 @@ function killRestAndReadExitCode(
   return readExitCode(outputFiles);
 }
 
-/** The first process's exit code. If the keeper could not write it down, it was killed, and so was the process: 137. */
+/**
+ * The first process's exit code. If the supervisor could not write it down, it was killed, and so was the process: 137.
+ */
 const readExitCode = ({ exitCodeFile: exitCode }: ContainerOutputFiles): number =>
   Number(readFileSync(exitCode, 'utf8') || 137);

@@ -25,7 +25,7 @@ export interface ComposeProblemDetails {
   readonly span?: SourceSpan | undefined;
   /** The changes that fix the problem. All of them, or none, must be made. */
   readonly changes?: readonly ServiceChange[];
-  /** The cost of those changes besides what their rule says. `lint` replaces it with the whole cost. */
+  /** The side effects of those changes besides what their rule says. `lint` replaces them with all side effects. */
   readonly fixRisk?: Text | undefined;
   /** Advice for the user, if there are no changes. */
   readonly advice?: Text | undefined;

@@ -25,7 +25,8 @@ export interface LintRuleInfo {
   readonly severity: 'error' | 'warning';
   readonly needs: LintRuleRequirements;
   /**
-   * The possible cost of the rule's fix. A fix is only offered, unless it is one of the safe edits in lint/fix-risk.ts.
+   * The possible side effect of the rule's fix. A fix is only offered, unless it is one of the safe edits in
+   * lint/fix-risk.ts.
    */
   readonly fix: Text | 'none';
   readonly safeFor?: 'plainCreation';

@@ -35,7 +35,6 @@ export class ConsoleModel {
   entries: readonly ConsoleEntry[] = [];
   modeByNodeName: ConsoleUpdate['promptSuffixByNode'] = {};
   unsavedReason: string | undefined;
-  /** Why the last call failed. */
   lastCallError: string | undefined;
   /** The text in the input. It may hold a password, so VS Code is never asked to keep it. */
   inputText = '';

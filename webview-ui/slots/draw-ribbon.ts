@@ -6,7 +6,6 @@ import type { SlotRun } from './owners';
 import { slotRibbonViewState } from './view';
 import type { SlotWindow } from './window';
 
-/** px */
 export const SLOT_RIBBON_HEIGHT_PX = 26;
 /** Minimum width of slots with an unusual state, px, so that they stay visible however many slots share a pixel. */
 const MIN_VISIBLE_WIDTH = 3;

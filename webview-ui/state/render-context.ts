@@ -72,7 +72,6 @@ export interface RenderContext {
   /** The outages of the last five minutes. */
   readonly recentOutages: readonly OutagePeriod[];
   readonly engineName: string;
-  /** Whether the servers use TLS. */
   readonly usesTls: boolean;
   readonly snapshotTime: number;
   /** Why the engine is not responding, which means that all of this is stale; undefined while it responds. */
@@ -194,7 +193,7 @@ export function createRenderContext(
   const { findings } = displayState;
   const snapshot = withoutExpectedErrors(displaySnapshot);
   const structure = structureOf(snapshot);
-  // A failover is held off on purpose during some operations.
+  // Promotions are blocked on purpose during some operations.
   const isOutlookTemporary =
     isInOperationTransition(displaySnapshot) &&
     !isWarningOrError(displayState.health.level) &&

@@ -43,7 +43,6 @@ export const exampleSentence = (line: string): string => `For example: redis-top
 export const commandPathOf = (command: Command): string[] =>
   command.parent ? [...commandPathOf(command.parent), command.name()] : [];
 
-/** A command, and all commands below it. */
 export const commandAndDescendants = (command: Command): Command[] => [
   command,
   ...command.commands.flatMap(commandAndDescendants),

@@ -172,7 +172,7 @@ export function runtimeSettingProblems(context: StartCheckContext): ComposeProbl
   const plannedByKey = plannedRepairValues(context);
   return checkEachMember(context.serverMembers, (member) => {
     const { node, start } = member;
-    // The settings that we have changed to hold off a failover are not meant to last.
+    // The settings that we have changed to block a promotion are not meant to last.
     if (!node || node.evidence?.promotionBlock) return [];
     const comparedSettings = start.isSentinel
       ? monitoredMasterNames(node).flatMap(comparedSentinelSettings)

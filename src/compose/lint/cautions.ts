@@ -41,7 +41,7 @@ export function cautionsAndRisksOfFix({ fixedProblems: fixed, cautions }: LintFi
   return firstOfEach([...cautions, ...risks], (one) => render(one));
 }
 
-/** The costs of a fix that we are about to apply ourselves, so that its owner need not make the backup. */
+/** The side effects of a fix that we are about to apply ourselves, so that its owner need not make the backup. */
 export function rewordSideEffectsForBackup(sideEffects: readonly Text[]): Text[] {
   const reworded = sideEffects.map((one) =>
     one.key === keyLossCaution('').key ? { ...one, key: keyLossRisk('').key } : one,
@@ -53,7 +53,7 @@ export function rewordSideEffectsForBackup(sideEffects: readonly Text[]): Text[]
 export const fixNeedsConsent = (fix: LintFix): boolean =>
   cautionsAndRisksOfFix(fix).some((one) => isKeyLossCaution(one) || isComposeDownCaution(one));
 
-/** The greatest cost of a fix in a few words. Undefined if there is none that the user has to agree to. */
+/** The worst side effect of a fix in a few words. Undefined if there is none that the user has to agree to. */
 export function summarizeFixSideEffects(fix: LintFix): Text | undefined {
   const sideEffects = cautionsAndRisksOfFix(fix);
   if (sideEffects.some(isKeyLossCaution)) return text('may delete keys');
@@ -61,7 +61,7 @@ export function summarizeFixSideEffects(fix: LintFix): Text | undefined {
   return fix.fixedProblems.some(({ fixRisk: risk }) => risk) ? text('needs your review') : undefined;
 }
 
-/** The greatest cost of a running project's patch, in a few words. */
+/** The worst side effect of a running project's patch, in a few words. */
 export function summarizePatchSideEffects({ review, diff }: ComposePatch): Text | undefined {
   if (
     review?.rolloutSteps.some(

@@ -1,6 +1,7 @@
 /**
- * Which fixes are safe, and what the others cost. Saving a file may apply a safe fix unseen, so every fix is only offered,
- * unless it is among the few for which we can say why nothing else can change. Never among them is an edit that:
+ * Which fixes are safe, and the side effects of the others. Saving a file may apply a safe fix unseen, so every fix is
+ * only offered, unless it is among the few for which we can say why nothing else can change. Never among them is an
+ * edit that:
  * - lets more peers reach a server that has no password;
  * - makes a server replicate, or changes whom it follows. Letting a master or a sentinel start does that too;
  * - changes where data is kept, or the program or user with which a container starts.
@@ -85,7 +86,7 @@ const isClusterCreateWithoutReplicas = ({ member }: ComposeProblem): boolean =>
   !isClusterCreateInScript(member) &&
   clusterReplicasOption(member.start.launch) === 0;
 
-/** Describes in a line what a problem's fix may cost. Undefined if the fix is safe. */
+/** Describes in a line the possible side effects of a problem's fix. Undefined if the fix is safe. */
 export function riskOfFix(
   problem: ComposeProblem,
   groups: readonly ComposeTopologyGroup[],

@@ -38,7 +38,6 @@ export interface LintOptions {
   readonly log: Log;
 }
 
-/** Compose's verdict on a fix. */
 export type ComposeFixVerdict =
   /** `incomplete`: Compose cannot read the project even without the fix, as when a variable or an env file is missing. */
   | { readonly kind: 'confirmed' | 'noCompose' | 'incomplete' }

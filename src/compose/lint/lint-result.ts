@@ -36,7 +36,7 @@ export interface LintProblem {
   readonly mayBeFixed: boolean;
   /** Whether that fix corrects a certain error in place, and can change nothing else. */
   readonly fixIsSafe: boolean;
-  /** The possible cost of a fix that is not safe, in a sentence. It is also the last line of `fixInstructions`. */
+  /** The possible side effect of a fix that is not safe, in a sentence. It is also the last line of `fixInstructions`. */
   readonly fixRisk: Text | undefined;
   /** Why the fix was tried, but not made. */
   readonly fixWithheldReason?: Text;

@@ -280,7 +280,7 @@ export class ActivityLogs {
     return container && this.#clocks.get(container.machine ?? '');
   }
 
-  /** When a node gave its answer, which on a busy machine is long before we have read it. ms since 1970 */
+  /** When a node replied, which on a busy machine is long before we have read it. ms since 1970 */
   #answeredAt({ pollResult, container }: NodeSnapshot): number {
     if (!container || !('server' in pollResult) || !pollResult.server.serverTimeMs) return this.source.now();
     const clock = getOrCreate(this.#clocks, container.machine ?? '', () => new ServerClock());

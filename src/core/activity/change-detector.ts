@@ -21,10 +21,10 @@ import {
   type TrackedNodeState,
 } from './node-state';
 
-/** After a longer gap between two answers, it is unknown when changes in between happened. */
+/** After a longer gap between two poll results, it is unknown when changes in between happened. */
 const POLL_GAP_TOLERANCE_MS = 10_000;
 
-/** Remembers the last state of a topology's nodes and turns differences in new answers into activity events. */
+/** Remembers the last state of a topology's nodes and turns differences in new poll results into activity events. */
 export class NodeChangeDetector {
   readonly #nodes = new Map<string, TrackedNodeState>();
   /** The slots each node was last known to own. A node stays listed as the last owner until another one takes them. */
@@ -32,16 +32,16 @@ export class NodeChangeDetector {
   /** Whether each machine of a Swarm was away when it was last listed. */
   readonly #isUnresponsiveByMachine = new Map<string, boolean>();
 
-  /** @param ignorePollResultsUntil answers that were asked for until then are ignored, ms since 1970 */
+  /** @param ignorePollResultsUntil poll results that were asked for until then are ignored, ms since 1970 */
   constructor(private readonly ignorePollResultsUntil = Number.NEGATIVE_INFINITY) {}
 
-  /** The role in a node's last answer. */
+  /** The role in a node's last poll result. */
   roleOf(nodeId: string): TrackedNodeState['role'] {
     return this.#nodes.get(nodeId)?.role;
   }
 
   /**
-   * Compares a node's answer with its previous one.
+   * Compares a node's poll result with its previous one.
    * @param isDown whether another source already reported that a node cannot answer
    */
   onPollResult(
@@ -90,7 +90,7 @@ export class NodeChangeDetector {
   #detectNodeChanges(observation: NodeObservation): ActivityEvent[] {
     const { node, snapshot, previousState: before, at, isReportedDown: isDown } = observation;
     const { pollResult } = node;
-    // Already compared: a new container list repeats the last answers.
+    // Already compared: a new container list repeats the last poll results.
     if (
       pollResult === before.pollResult ||
       (pollResult.kind === 'data' && pollResult.at - pollResult.tookMs <= this.ignorePollResultsUntil)

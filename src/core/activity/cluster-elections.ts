@@ -29,7 +29,7 @@ const isElectionDecided = (
   { lastReplyAt: at, role }: TrackedNodeState,
 ): boolean => role === 'master' || at - noticedAt >= POLL_ROUND_TOLERANCE_MS;
 
-/** The election that a node's counters show to be under way, or to have ended since its previous answer. */
+/** The election that a node's counters show to be under way, or to have ended since its previous poll result. */
 export function detectElection({
   node,
   snapshot,

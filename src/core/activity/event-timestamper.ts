@@ -10,8 +10,9 @@ const RETRY_DELAYS_MS = [100, 400] as const;
 type ReadLog = (nodeId: string) => Promise<readonly ServerLogEntry[] | undefined>;
 
 /**
- * Gives events the times at which their servers logged them. Messages and answers carry no such time, and arrive late and
- * in any order on a busy machine. Events wait here until their logs have been read, and they have been explained.
+ * Gives events the times at which their servers logged them. Messages and poll results carry no such time, and arrive
+ * late and in any order on a busy machine. Events wait here until their logs have been read, and they have been
+ * explained.
  */
 export class EventTimestamper {
   readonly #pendingEvents = new Map<string, ActivityEvent[]>();
@@ -118,7 +119,7 @@ export async function pollBriefly<T>(check: () => T | undefined): Promise<T | un
 /** By how much our idea of a server's clock may change between two readings of its log. */
 export const CLOCK_DRIFT_TOLERANCE_MS = 100;
 
-/** A node's answer is put together from several replies, so a line may be later than the time in the first. */
+/** A node's poll result is put together from several replies, so a line may be later than the time in the first. */
 const LATE_LINE_TOLERANCE_MS = 1000;
 
 function findLogTime(

@@ -17,7 +17,7 @@ import {
   servedSyncEvents,
 } from './resynchronizations';
 
-/** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
+/** The state shown by a node's poll result. What the poll result does not say is taken from the previous state. */
 export function nodeStateAfterPoll(observation: NodeObservation): TrackedNodeState {
   const { node, snapshot, previousState: before, at } = observation;
   const { pollResult } = node;
@@ -81,7 +81,7 @@ const LOG_PATTERNS = {
   clusterUp: /^Cluster state changed: ok/,
 } as const;
 
-/** A change lies between two answers, and the node's log tells where. */
+/** A change lies between two poll results, and the node's log tells where. */
 const logMatcherFor = (
   { node, previousState: before }: NodeStateChange,
   line: RegExp | undefined,
@@ -222,7 +222,7 @@ function linkEvents(change: NodeStateChange): ActivityEvent[] {
   ];
 }
 
-/** After fewer answers, the master's answer may just be older than the request. */
+/** After fewer poll results, the master's poll result may just be older than the request. */
 const POLLS_UNTIL_REFUSED = 3;
 
 function syncEvents(change: NodeStateChange): ActivityEvent[] {

@@ -1,20 +1,20 @@
 import type { SlotRange } from '../model/slot-ranges';
 import type { NodeSnapshot, PollResult, TopologySnapshot } from '../model/snapshot';
 
-/** The state of a node with which its next answer is compared. */
+/** The state of a node with which its next poll result is compared. */
 export interface TrackedNodeState {
-  /** The answer this state was derived from. */
+  /** The poll result this state was derived from. */
   readonly pollResult?: PollResult;
   /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
   readonly reachability: 'answers' | 'silent' | 'unknown';
-  /** When it gave its last answer, ms since 1970; 0: never. */
+  /** When it last replied, ms since 1970; 0: never. */
   readonly lastReplyAt: number;
   readonly role?: 'master' | 'replica';
   /** Id of the last master to which it had a working link, since it last was a master itself. */
   readonly lastLinkedMasterId?: string;
   readonly isLinkUp: boolean;
   readonly isSyncing: boolean;
-  /** In how many answers it has asked for a synchronization that its master knew nothing of. */
+  /** In how many poll results it has asked for a synchronization that its master knew nothing of. */
   readonly unlistedSyncCount: number;
   readonly syncTracking: SyncTracking;
   readonly election?: PendingElection;
@@ -47,13 +47,13 @@ export const INITIAL_NODE_STATE: TrackedNodeState = {
   failingPeers: new Map(),
 };
 
-/** The values needed to notice a resynchronization that lies between two answers, and to measure it. */
+/** The values needed to notice a resynchronization that lies between two poll results, and to measure it. */
 export interface SyncTracking {
   /** The number of resynchronizations that the node's master had served. */
   readonly servedSyncCount: number | undefined;
   /** The resynchronizations that the node asked for until this time have been looked for, ms since 1970. */
   readonly checkedAt: number;
-  /** The bytes that it had received from masters, in its last few answers outside of a resynchronization. */
+  /** The bytes that it had received from masters, in its last few poll results outside of a resynchronization. */
   readonly receivedByteSamples: readonly (readonly [at: number, bytes: number])[];
 }
 
@@ -61,7 +61,7 @@ export interface SyncTracking {
 export interface PendingElection {
   /** Id of the master to be replaced. */
   readonly oldMasterId: string;
-  /** The election began between these two answers, ms since 1970. */
+  /** The election began between these two poll results, ms since 1970. */
   readonly beganAfter: number;
   readonly noticedAt: number;
   /** The votes that the node had received in earlier elections. */
@@ -72,13 +72,13 @@ export interface PendingElection {
 export interface UnreplacedFailedMaster {
   /** Id of the master. */
   readonly oldMasterId: string;
-  /** The replica's last answer before that, ms since 1970. */
+  /** The replica's last poll result before that, ms since 1970. */
   readonly lastReplyBeforeFailAt: number;
   /** Set once its log has said why it starts no election. */
   isExplained?: true;
 }
 
-/** A node's new answer, and the state with which it is compared. */
+/** A node's new poll result, and the state with which it is compared. */
 export interface NodeObservation {
   readonly node: NodeSnapshot;
   readonly snapshot: TopologySnapshot;

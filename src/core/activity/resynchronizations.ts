@@ -155,7 +155,7 @@ export const LINK_UP_LOG_PATTERN = /^Successful partial resynchronization|sync: 
 /** If a replica is polled later than this after a transfer, its counter has too much else in it. */
 const MAX_MEASUREMENT_DELAY_MS = 5000;
 
-/** Nobody logs the size of a diskless transfer, so it is what the replica received between the answers around it. */
+/** Nobody logs the size of a diskless transfer, so it is what the replica received between the poll results around it. */
 function describeFullResync(
   { currentState: current, isAfterPollGap }: NodeStateChange,
   request: SyncRequest,
@@ -176,8 +176,8 @@ function describeFullResync(
 
 /**
  * Adds to the event of a replica's link how it caught up.
- * @param isVisibleChange false if the link was up in both answers, and only the master's counters say that some replica
- * has resynchronized. The event is then dropped, unless the master's log names this replica
+ * @param isVisibleChange false if the link was up in both poll results, and only the master's counters say that some
+ * replica has resynchronized. The event is then dropped, unless the master's log names this replica
  */
 export const createResyncExplainer =
   (change: NodeStateChange, isVisibleChange: boolean) =>

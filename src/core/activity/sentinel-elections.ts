@@ -49,7 +49,7 @@ export const createVoteCountExplainer =
     if (votes === 'none') return [{ ...event, details: [activityEventText('noElection')] }];
     const voters = view.otherSentinels.length + 1;
     const neededVotes = Math.max(majorityOf(voters), view.quorum);
-    // The sentinels that it knew then may not be those of its last answer.
+    // The sentinels that it knew then may not be those of its last poll result.
     if (votes === undefined || votes > voters || votes >= neededVotes !== (masterNameIfLost === undefined))
       return [event];
     const what =
@@ -71,7 +71,7 @@ export function describeNextFailoverAttempt(sentinel: NodeSnapshot): Text[] {
   return timeoutMs ? [activityEventText('triesAgain', formatDuration(2 * timeoutMs))] : [];
 }
 
-/** Adds why a sentinel has chosen a replica, if its answer before or soon after shows what it knew then. */
+/** Adds why a sentinel has chosen a replica, if its poll result before or soon after shows what it knew then. */
 export const createReplicaChoiceExplainer =
   (snapshot: TopologySnapshot, sentinelId: string, chosenNode: NodeSnapshot): EventExplainer =>
   async (event, { latestSnapshot }) => {

@@ -26,7 +26,7 @@ export const isOperationLeaseOf = (topologyId: string, leaseName: string): boole
 
 const heldOperationLeases = new Set<string>();
 
-/** Whether this process holds a work lease. */
+/** Whether this process holds an operation lease. */
 export const holdsOperationLease = (leaseName: string): boolean => heldOperationLeases.has(leaseName);
 
 /** @param renewIntervalMs see {@link takeLease} @throws Failure */
@@ -52,7 +52,7 @@ export async function takeOperationLease(
 }
 
 /**
- * Removes the chosen work leases of a topology. A holder that was only suspended finds its lease lost.
+ * Removes the chosen operation leases of a topology. A holder that was only suspended finds its lease lost.
  * @throws Failure
  */
 export async function revokeOperationLeases(

@@ -117,7 +117,7 @@ export interface ServerFacts {
   readonly usedMemory: number | undefined;
   /** Bytes; 0: no limit. */
   readonly maxMemory: number;
-  /** In a node's answer, this and `connectedClients` count only programs (core/redis/usage-meter.ts). */
+  /** In a node's poll result, this and `connectedClients` count only programs (core/redis/usage-meter.ts). */
   readonly opsPerSecond: number;
   readonly keyCount: number;
   /** It has functions, or a module that can keep data outside of keys. */
@@ -138,7 +138,7 @@ export interface ServerFacts {
   readonly sampleTraffic?: { readonly rate: number; readonly hotKey: boolean };
   /** Set on one master if the topology has sample data. */
   readonly hasSampleData?: boolean;
-  /** Set in the answer of a data node. */
+  /** Set in the poll result of a data node. */
   readonly writeCounters?: WriteCounters;
 }
 
@@ -201,7 +201,7 @@ export interface ReplicaFacts {
 export type PollResult =
   | {
       readonly kind: 'data';
-      /** When the answer arrived, in ms since 1970 on this machine's clock. */
+      /** When the reply arrived, in ms since 1970 on this machine's clock. */
       readonly at: number;
       /** How long the round took, ms. */
       readonly tookMs: number;
@@ -230,12 +230,15 @@ export type PollResult =
       readonly reason: UnreachableReason;
       /** Set when the failure was on our side, such as an unreadable TLS file: the cause as translatable text. */
       readonly failure?: Pick<Failure, 'what' | 'why' | 'next'>;
-      /** Set if nothing refused us or hung up: for how long we have waited, and the answer before that. */
+      /** Set if nothing refused us or hung up: for how long we have waited, and the poll result before that. */
       readonly unanswered?: { readonly forMs: number; readonly last?: PollResult | undefined };
     }
   /** The container is stopped or paused, so the node was not asked. */
   | { readonly kind: 'notRunning'; readonly since: number }
-  /** We have no way to ask it, which is no fault of the node. What others say about it is in answers/peer-reports.ts. */
+  /**
+   * We have no way to ask it, which is no fault of the node. What others say about it is in
+   * poll-results/peer-reports.ts.
+   */
   | {
       readonly kind: 'notAsked';
       readonly reason: NotAskedReason;
@@ -299,7 +302,10 @@ export interface NodeSnapshot {
   readonly unreplicatedWrites?: WriteCount | undefined;
   /** Only in snapshots for views (health/shown-state.ts): it is slow, and `pollResult` is its last one. */
   readonly isSlow?: true;
-  /** The facts that findings need beyond the answer; only in examined snapshots (diagnosis/evidence/diagnostics.ts). */
+  /**
+   * The facts that findings need beyond the poll result; only in examined snapshots
+   * (diagnosis/evidence/diagnostics.ts).
+   */
   readonly evidence?: NodeEvidence | undefined;
 }
 
@@ -336,7 +342,7 @@ export type TopologyState = 'complete' | 'incomplete' | 'partial' | 'creating';
 
 /**
  * `inUse`: a run has it. `reusable`: it waits for the next run with the same options. `abandoned`: its run was killed, or
- * its offer for reuse was pruned, and the next run removes it.
+ * its idle marker was pruned, and the next run removes it.
  */
 export type TemporaryTopologyState = 'inUse' | 'reusable' | 'abandoned';
 
@@ -373,7 +379,6 @@ export interface GroupingUncertainty {
    * name have not found it.
    */
   readonly kind: 'cluster' | 'replica' | 'master' | 'sentinels';
-  /** The names of the containers that may belong to it. */
   readonly candidateContainerNames: readonly string[];
   /** Set if their names suggest that they serve different purposes. */
   readonly isUnlikely?: boolean;
@@ -409,7 +414,6 @@ export interface TopologySnapshot {
   readonly name: string;
   readonly origin: TopologyOrigin;
   readonly shape: TopologyShape;
-  /** Id of the engine it lives on. */
   readonly engineId: string;
   /** Identifies the topology file it was created from; undefined if its labels name none. */
   readonly topologyFileId?: string | undefined;

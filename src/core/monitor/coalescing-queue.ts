@@ -1,5 +1,5 @@
 /**
- * Runs a task, one run at a time. All who ask before a run begins share that run, so nobody waits for more than two.
+ * Runs a callback, one run at a time. All who ask before a run begins share that run, so nobody waits for more than two.
  */
 export class CoalescingQueue {
   /** The latest run that was requested. */

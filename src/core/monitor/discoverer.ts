@@ -62,7 +62,7 @@ export interface ServerDiscoverer {
    * @returns whether there were any
    */
   waitForExaminations(timeoutMs: number, containerScope?: 'likely' | 'all'): Promise<boolean>;
-  /** The topologies formed by the discovered servers, according to their latest answers. */
+  /** The topologies formed by the discovered servers, according to their latest poll results. */
   topologies(
     rows: readonly ContainerSummary[],
     createdTopologies: readonly TopologySnapshot[],

@@ -37,8 +37,9 @@ export class NodePoller {
   }
 
   /**
-   * Queries the nodes of these topologies now, whether or not they are being viewed, and waits for their answers. If a query is
-   * already in progress, the node is queried again afterwards, since the first answer may reflect an earlier state.
+   * Queries the nodes of these topologies now, whether or not they are being viewed, and waits for the results. If a
+   * query is already in progress, the node is queried again afterwards, since the first result may reflect an earlier
+   * state.
    */
   async queryNow(topologies: readonly TopologySnapshot[]): Promise<void> {
     const queryAgain = async (topology: TopologySnapshot, node: NodeSnapshot): Promise<void> => {
@@ -86,7 +87,7 @@ export class NodePoller {
     return query;
   }
 
-  /** Stores an answer, provided that the queried container is still the node's and can still be reached. */
+  /** Stores a poll result, provided that the queried container is still the node's and can still be reached. */
   #storePollResult(
     { id: topologyId, origin }: TopologySnapshot,
     queriedNode: NodeSnapshot,
@@ -114,7 +115,7 @@ export class NodePoller {
 }
 
 /**
- * The time between two rounds, ms. An answer costs 1.2 to 1.8 ms of processor time, depending on the machine, so above
+ * The time between two rounds, ms. A poll costs 1.2 to 1.8 ms of processor time, depending on the machine, so above
  * 50 nodes the interval grows with their number, to stay within a tenth of a core. It stops growing at 100 nodes, because
  * the charts need a sample every two seconds.
  */
@@ -122,9 +123,9 @@ export const pollIntervalMs = (intervalMs: number, nodeCount: number): number =>
   (intervalMs * Math.min(Math.max(nodeCount, 50), 100)) / 50;
 
 /**
- * Reuses parts of the previous answer: the time since when a node has been unreachable, its last reply, and its view of
- * the cluster as the same object if unchanged. Comparing or sending the answers of 100 nodes then does not require
- * going through 100 views of 100 nodes each.
+ * Reuses parts of the previous poll result: the time since when a node has been unreachable, its last reply, and its
+ * view of the cluster as the same object if unchanged. Comparing or sending the poll results of 100 nodes then does not
+ * require going through 100 views of 100 nodes each.
  */
 export function mergeWithPreviousPollResult(pollResult: PollResult, previous: PollResult): PollResult {
   if (pollResult.kind === 'unreachable') {

@@ -9,7 +9,7 @@ export interface SnapshotAnnotator {
     listVolumes: () => Promise<readonly VolumeRow[]>,
   ): Promise<void>;
   annotate(topology: TopologySnapshot): TopologySnapshot;
-  /** Like `annotate`, but first learns from the new answers of the nodes. */
+  /** Like `annotate`, but first learns from the new poll results of the nodes. */
   annotateAfterPoll(topology: TopologySnapshot): TopologySnapshot;
 }
 

@@ -19,7 +19,7 @@ export type EngineStatus =
   | { readonly kind: 'ready'; readonly name: string; readonly version: string }
   | { readonly kind: 'unavailable'; readonly name: string; readonly failure: Failure };
 
-/** What changed. `topology`: the answers of some of its nodes; `list`: topologies or nodes were added or removed. */
+/** What changed. `topology`: the poll results of some of its nodes; `list`: topologies or nodes were added or removed. */
 export type StoreChange =
   | { readonly kind: 'engine' }
   | { readonly kind: 'list' }
@@ -38,7 +38,7 @@ export class TopologyStore {
   readonly subscribe = this.#changes.subscribe;
   readonly #lossTrackers = new Map<string, LossTracker>();
   readonly #dataLost = new Emitter<{ readonly topology: TopologySnapshot; readonly loss: DataLoss }>();
-  /** Reports data that the nodes' answers show to be lost. */
+  /** Reports data that the nodes' poll results show to be lost. */
   readonly onDataLoss = this.#dataLost.subscribe;
   readonly runningOperations = new RunningOperations((id) => {
     const before = this.#topologies.get(id);

@@ -28,7 +28,7 @@ export class DnsStallDetector {
     this.#isWaitingForDns = isSentinel ? undefined : isWaitingForDns;
   }
 
-  /** Records a data node's latest answer. */
+  /** Records a data node's latest poll result. */
   observe(facts: MasterFacts | ReplicaFacts): void {
     if (facts.role === 'master' || isIpAddress(facts.masterHost)) this.#stallLikelihood = 'none';
     else this.#stallLikelihood = facts.linkStatus === 'down' ? 'expected' : 'possible';

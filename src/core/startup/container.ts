@@ -65,10 +65,8 @@ export interface ContainerLinkAlias {
 
 /** The sources of a server's configuration when its container starts. Contains secrets. */
 export interface ServerConfigSource {
-  /** Its Compose service. */
   readonly composeService: string | undefined;
   readonly entryPoint?: readonly string[];
-  /** The options of its command, as configuration lines. */
   readonly optionsAsConfigLines: string;
   readonly configFile: { readonly path: string; readonly content: string } | undefined;
 }

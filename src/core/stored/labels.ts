@@ -27,7 +27,7 @@ export const LABEL = {
   nodes: `${PREFIX}nodes`,
   /** Set on nodes that were added later: identifies the addition. Its nodes are completed or removed together. */
   addition: `${PREFIX}addition`,
-  /** The lease of the process that created it (work-lease.ts). A stored value need not name a lease. */
+  /** The lease of the process that created it (operation-lease.ts). A stored value need not name a lease. */
   creator: `${PREFIX}creator`,
   /** On a node's volume: the settings that its container was created with, as JSON. It may be missing. */
   containerSettings: `${PREFIX}container-settings`,
@@ -35,7 +35,7 @@ export const LABEL = {
   restoreRecord: `${PREFIX}restoring`,
   /** On the volume that notes temporary changes (change-notes.ts), as JSON. On the container that mounts it: its name. */
   changes: `${PREFIX}changes`,
-  /** On the volumes that record what was done to take a server down safely (take-down-records.ts), as JSON. */
+  /** On the volumes that record what was done to shut a server down safely (shutdown-records.ts), as JSON. */
   takeDown: `${PREFIX}take-down`,
   /** On the volumes that record a partition (partition-records.ts). */
   partition: `${PREFIX}partition`,
@@ -70,7 +70,7 @@ export const LABEL = {
   transcript: `${PREFIX}transcript`,
   /** Beside a transcript, on a volume of no topology: the compressed attempt at an exercise (learn/exercises/results.ts). */
   result: `${PREFIX}result`,
-  /** On the volume that offers an unused topology to the next run (temporary-marks.ts). */
+  /** On the volume that marks a topology as idle, for the next run to reuse (temporary-marks.ts). */
   reusable: `${PREFIX}reusable`,
   /** On the container held during a drill: the drill, as JSON. If it has exited, the drill's window is gone. */
   drill: `${PREFIX}drill`,

@@ -2,7 +2,7 @@ import type { NodeShutdownRecord } from '../model/copies/shutdown-record';
 import { PROMOTION_BLOCK_VALUES } from '../model/observed/promotion-block';
 import { isRecord, isStringArray } from '../model/util/json';
 
-/** Anyone can write labels, and the value of a hold is sent to a server. */
+/** Anyone can write labels, and the value of a promotion block is sent to a server. */
 export function isShutdownRecord(value: unknown): value is NodeShutdownRecord {
   if (!isRecord(value) || !isStringArray([value.topology, value.node])) return false;
   if (value.kind === 'hold')

@@ -33,7 +33,7 @@ const LOAD_BALANCER_PROBE_COUNT = 4;
 export class PolledAddress {
   readonly name: string;
   pollResult: PollResult = { kind: 'pending' };
-  /** The last answer of a server that belongs to the topology. */
+  /** The last poll result of a server that belongs to the topology. */
   lastReply: NodeReply | undefined;
   /** Whether the address leads to several servers. Undefined until that has been probed. */
   leadsToSeveralServers: boolean | undefined;

@@ -21,7 +21,6 @@ export interface EvidenceGatheringContext {
   readonly containers: readonly ContainerSummary[];
   readonly shutdownRecords: readonly NodeShutdownRecord[];
   readonly sentinelPauses: readonly PausedSentinelsRecord[];
-  /** The nodes of all topologies on the engine. */
   readonly nodesOfAllTopologies: readonly NodeSnapshot[];
   /** Slots whose keys are counted on every cluster node. */
   readonly slotsNeedingKeyCounts: readonly number[];

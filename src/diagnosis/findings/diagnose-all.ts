@@ -10,7 +10,6 @@ export interface TopologyHealthSummary {
   readonly topology: TopologySnapshot;
   readonly health: Health;
   readonly failoverConditions: readonly FailoverCondition[];
-  /** About interrupted drills. */
   readonly interruptedDrillNotes: readonly Text[];
 }
 

@@ -384,7 +384,7 @@ function recreateStep(node: NodeSnapshot, change: ContainerChange): RepairStep {
   };
 }
 
-/** What re-creating these nodes one after another costs. */
+/** The side effects of re-creating these nodes one after another. */
 function recreationSideEffects(nodes: readonly NodeSnapshot[]): Text[] {
   const masters = nodes.filter((n) => observedRole(n) === 'master');
   return [

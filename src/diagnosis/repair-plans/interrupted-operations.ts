@@ -53,7 +53,7 @@ export function planResolveInterruptedRecreation(
     : refuseRepair(text('This problem no longer exists.'));
 }
 
-/** The nodes on which we hold off a failover. */
+/** The nodes on which we block a promotion. */
 export const nodesWithPromotionBlock = ({ nodes }: TopologySnapshot) =>
   nodes.flatMap((node) => {
     const promotionBlock = node.evidence?.promotionBlock;
@@ -62,7 +62,7 @@ export const nodesWithPromotionBlock = ({ nodes }: TopologySnapshot) =>
       : [];
   });
 
-/** Restores the settings that were changed to hold off a failover. */
+/** Restores the settings that were changed to block a promotion. */
 export function planReleasePromotionBlocks(
   repair: RepairOf<'releaseHolds'>,
   snapshot: TopologySnapshot,

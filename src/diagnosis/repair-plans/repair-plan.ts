@@ -18,7 +18,7 @@ export interface RepairPlan {
   readonly kind: 'repair';
   readonly repair: Repair;
   readonly steps: readonly RepairStep[];
-  /** The costs and risks of the repair, one sentence each. */
+  /** The side effects and risks of the repair, one sentence each. */
   readonly sideEffects: readonly Text[];
   /** Ids of the replicas that will have fewer keys afterwards. */
   readonly replicasLosingKeys?: readonly string[];
@@ -136,7 +136,7 @@ export const withPlanRemarks = (plan: RepairPlan, remarks: readonly Text[]): Rep
   remarks: [...(plan.remarks ?? []), ...remarks],
 });
 
-/** Keeps one sentence of each kind, because several steps may have the same cost. */
+/** Keeps one sentence of each kind, because several steps may have the same side effect. */
 export const distinctByTextKey = (sentences: readonly Text[]): Text[] =>
   distinctBy(sentences, (sentence) => sentence.key);
 

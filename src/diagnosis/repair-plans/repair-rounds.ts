@@ -71,10 +71,10 @@ const NON_DISRUPTIVE_STEPS: readonly RepairStep['kind'][] = [
 ];
 
 /**
- * Returns why a plan that nobody has seen must not run, or undefined if it may. Every cost of a plan counts unless it
- * is marked as routine, so a cost that a planner adds later stops it too.
- * @param agreedPlans the plans that the user agreed to. A cost that one of them named is not new, but a loss of data
- * always is
+ * Returns why a plan that nobody has seen must not run, or undefined if it may. Every side effect of a plan counts
+ * unless it is marked as routine, so a side effect that a planner adds later stops it too.
+ * @param agreedPlans the plans that the user agreed to. A side effect that one of them named is not new, but a loss of
+ * data always is
  */
 export function findUnagreedRisk(plan: RepairPlan, agreedPlans: readonly RepairPlan[]): Text | undefined {
   const {
@@ -132,7 +132,7 @@ function stepKey(step: RepairStep): string {
   ]);
 }
 
-/** Whether a plan that was made anew has no step, cost or loss that the confirmed ones did not have. */
+/** Whether a plan that was made anew has no step, side effect or loss that the confirmed ones did not have. */
 export function isCoveredByPlans(plan: RepairPlan, confirmedPlans: readonly RepairPlan[]): boolean {
   const effectsOf = ({ steps, replicasLosingKeys = [], overwrites = [] }: RepairPlan): string[] => [
     ...steps.map(stepKey),

@@ -152,7 +152,6 @@ export type ContainerChange =
 export interface RecreateStep extends BaseRepairStep {
   readonly kind: 'recreate';
   readonly change: ContainerChange;
-  /** Commands for the server before it is stopped. */
   readonly commandsBeforeStop: readonly RedisCommand[];
 }
 
@@ -188,7 +187,7 @@ export interface ResolveRecreationStep extends StepWithCommandLines {
 
 /**
  * `rebuild` creates the missing parts of a topology, and starts all its nodes. `release` restores the settings that
- * were changed to hold off a failover. `finishCreation` connects and checks the nodes of an interrupted creation.
+ * were changed to block a promotion. `finishCreation` connects and checks the nodes of an interrupted creation.
  * `finishChange` applies an interrupted change again.
  */
 interface WholeTopologyStep extends StepWithCommandLines {

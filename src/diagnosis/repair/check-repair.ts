@@ -71,7 +71,7 @@ export async function waitForRepairResult(
     await Promise.all(
       topologyIdsHoldingNodesOf(topologyBefore, monitor.store.topologies).map((id) => monitor.queryNodes(id)),
     );
-    // The new answers decide which nodes still belong together.
+    // The new poll results decide which nodes still belong together.
     await monitor.relistTopologies();
     const examination = requireTopologyExists(await diagnostics.diagnose(topologyBefore.id, signal));
     const result = recheckAfterRepair(

@@ -152,7 +152,7 @@ function withCompletedStepCount(
   return addChangesToFailure(failure, [...distinctRemarks, progress]);
 }
 
-/** How long a failover that is under way may delay the end of a hold. */
+/** How long a failover that is under way may delay the end of a promotion block. */
 const UNBLOCK_PROMOTION_TIMEOUT_MS = 20_000;
 
 /** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */

@@ -41,7 +41,6 @@ export interface TopologySetup {
 export interface VerificationObservations {
   readonly checks: readonly ReadinessCheck[];
   readonly failoverConditions?: readonly FailoverCondition[];
-  /** Whether the checks were allowed to write. */
   readonly wereWritesAllowed: boolean;
   readonly activity: readonly ActivityEntry[];
   readonly sentinelLogs: readonly SentinelLogEvents[];

@@ -30,7 +30,6 @@ export interface DrillComparison {
   readonly testClientRows: readonly DrillComparisonRow[];
   /** The server version, sizes and settings that differed. */
   readonly settingDifferences: readonly DrillComparisonRow[];
-  /** Why there are no differences. */
   readonly whyNoDifferences: Text | undefined;
 }
 

@@ -24,7 +24,6 @@ export interface DrillPlan {
   readonly shape: TopologyShape;
   readonly fault: Fault;
   readonly victim: NodeRef;
-  /** Ids of the other nodes that the fault affects. */
   readonly otherAffectedNodeIds: readonly string[];
   /** How the affected node keeps its data, according to its server. */
   readonly persistence: Persistence;

@@ -10,7 +10,7 @@ import type {
   StuckLock,
 } from '../../core/model/observed/program-impact';
 
-/** An error that a piece of work did not get before the fault. */
+/** An error that a workload did not get before the fault. */
 export interface NewWorkloadError {
   readonly node: string;
   readonly code: string;
@@ -21,37 +21,38 @@ export interface NewWorkloadError {
   readonly recurrence: 'lasting' | 'suspect' | 'last';
 }
 
-/** One piece of a program's work: a command and key pattern, or all work of a kind, on one shard. */
+/** One workload of a program: a command and key pattern, or all commands of a kind, on one shard. */
 export interface WorkloadEvidence {
   /** Such as `RPUSH orders`. Undefined if the observer only sees that connections are used. */
   readonly label: string | undefined;
   readonly kind: ProgramCommandKind;
   readonly shard: number | undefined;
   /**
-   * False if the observer cannot be sure that the work is this program's, or that it is still needed. Such work fails
-   * no program.
+   * False if the observer cannot be sure that the workload is this program's, or that it is still needed. Such a
+   * workload fails no program.
    */
   readonly isCertain: boolean;
-  /** Undefined if the work was not regular before the fault. */
+  /** Undefined if the workload was not regular before the fault. */
   readonly baseline: Pick<WorkloadBaseline, 'perSecond' | 'stoppedAfterMs'> | undefined;
   /**
-   * How the work has been served since the recovery. A client may resend, once, what a task had queued before it died.
+   * How the workload has been served since the recovery. A client may resend, once, what a task had queued before it
+   * died.
    */
   readonly servedSinceRecovery: 'never' | 'once' | 'regularly';
-  /** For how long the work has not been served, although it could have been. */
+  /** For how long the workload has not been served, although it could have been. */
   readonly unservedMs: number;
-  /** When the work was first missed, if it is missing. */
+  /** When the workload was first missed, if it is missing. */
   readonly missedSince: number;
-  /** Whether the work has met an error or a broken connection since it was last served. */
+  /** Whether the workload has met an error or a broken connection since it was last served. */
   readonly hasFailedSinceServed: boolean;
   readonly error?: NewWorkloadError | undefined;
-  /** Set if the work is served, but not as before. */
+  /** Set if the workload is served, but not as before. */
   readonly degradation?: DegradedWorkload['change'] | undefined;
   /** Whether the client that carried the work has reached the new master, if only with other work. */
   readonly hasClientMoved: boolean;
   /** Its longest interruption that is over. */
   readonly longestOutage: { readonly from: number; readonly ms: number };
-  /** The node that served the work last, and one to which the program is connected for it. */
+  /** The node that served the workload last, and one to which the program is connected for it. */
   readonly node: string | undefined;
   readonly connectedTo?: string | undefined;
 }
@@ -59,7 +60,7 @@ export interface WorkloadEvidence {
 /** A command or subscription that waits for a master that was replaced, or for unusually long on another node. */
 export interface WaitingCommand extends StalledWorkload {
   readonly since: number;
-  /** Whether the same work goes on over other connections. */
+  /** Whether the same workload goes on over other connections. */
   readonly continuesOnOtherConnections: boolean;
 }
 
@@ -115,10 +116,10 @@ export interface ProgramEvidence extends ProgramWorkloadState {
 /** The rate and timing of regular work before a fault, with which it is compared afterwards. */
 export interface WorkloadBaseline {
   readonly perSecond: number;
-  /** After a longer silence, the work counts as stopped. */
+  /** After a longer silence, the workload counts as stopped. */
   readonly stoppedAfterMs: number;
   /** Work that comes later than this was held up. */
   readonly lateAfterMs: number;
-  /** Whether the work comes so often or so evenly that its gaps measure an interruption. */
+  /** Whether the workload comes so often or so evenly that its gaps measure an interruption. */
   readonly isSteady: boolean;
 }

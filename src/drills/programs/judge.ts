@@ -119,7 +119,7 @@ function findWaitsAtFaultEnd(
   });
 }
 
-/** The most work items that a report names in each of its lists. */
+/** The most workloads that a report names in each of its lists. */
 const MAX_REPORTED_WORKLOADS = 20;
 
 function distinctWaits(waits: readonly StalledWorkload[]): StalledWorkload[] {

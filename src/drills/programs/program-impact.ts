@@ -114,7 +114,7 @@ export function programSentenceSubject(
   return library === '' ? text('Your program') : text('Your {0} program', library);
 }
 
-/** The most work items that a sentence names. */
+/** The most commands that a sentence names. */
 const MAX_LISTED_COMMANDS = 3;
 
 export const formatCommandList = (labels: readonly string[]): Text | string =>

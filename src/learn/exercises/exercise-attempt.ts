@@ -24,12 +24,12 @@ export interface ExerciseAttemptWithTranscript extends ExerciseAttempt {
 }
 
 export interface ListedExerciseAttempt {
-  /** The topology may have been removed, if the work was stored. */
+  /** The topology may have been removed, if the attempt was stored. */
   readonly topology: Pick<TopologySnapshot, 'id' | 'name'>;
   readonly progress: ExerciseProgress;
   /** As in {@link ExerciseAttempt}. */
   readonly attemptIds: readonly string[];
-  /** The stored work; undefined while the work is read from the topology. */
+  /** The stored attempt; undefined while the attempt is read from the topology. */
   readonly storedAttempt?: ExerciseAttemptWithTranscript;
 }
 

@@ -7,7 +7,6 @@ import { mayNotBeCommand, type PastedCommand, replicaOfMasterAlias } from './pas
 import { isServerStartLine, parseServerStartLine } from './server-start';
 
 export interface ServerLifecycleStep {
-  /** The position of the next command. */
   readonly nextCommandIndex: number;
   /** `wait`: a command has begun a failover. */
   readonly action: 'stop' | 'pause' | 'start' | 'restart' | 'wait';

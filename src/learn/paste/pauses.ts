@@ -22,7 +22,6 @@ import type { PlannedRoles } from './planned-roles';
 export interface PastePause {
   /** Also the alias under which the user chooses its node. */
   readonly id: string;
-  /** The position of the next command. */
   readonly nextCommandIndex: number;
   readonly why: Text;
   /** The text's own words. */

@@ -53,7 +53,6 @@ export interface PlannedPasteCommand {
   readonly replacedWords: readonly string[];
   /** The node whose id or address it has. */
   readonly argumentNode: NodeSnapshot | undefined;
-  /** Why it cannot run yet. */
   readonly whyCannotRun: Text | undefined;
   /** Why it runs only if the user asks for it. */
   readonly reasonToSkip: Text | undefined;

@@ -106,7 +106,6 @@ export interface ApplySpecResult {
   /** One sentence. */
   readonly summary: Text;
   readonly remarks: readonly Text[];
-  /** The impact on connected programs. */
   readonly programImpacts: readonly ClientProgramImpact[];
   /** The name of the backup that was taken before a version change. */
   readonly backupName?: string | undefined;

@@ -50,7 +50,6 @@ export interface ExportBlueprint {
   readonly nodes: readonly ExportBlueprintNode[];
   /** The container that publishes all ports, if the nodes share its network. */
   readonly networkHolder?: { readonly name: string; readonly image: string };
-  /** Whether its servers require a password. */
   readonly requiresPassword: boolean;
   /** Modules that its data nodes would load twice after a CONFIG REWRITE. */
   readonly bundledModules: BundledModules | undefined;

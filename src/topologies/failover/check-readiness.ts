@@ -46,7 +46,6 @@ interface FailoverRoles<Node = FailoverNode> {
 }
 
 export interface FailoverReadiness {
-  /** The new master's memory before the failover. */
   readonly newMasterMemory: ServerMemory;
   /** False if the new master may reject writes: the user has accepted that, or the old one was as full. */
   readonly isNewMasterWritable: boolean;

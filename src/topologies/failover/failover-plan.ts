@@ -30,7 +30,6 @@ type FailoverMethod = 'switch' | 'announce' | 'monitor' | 'clusterFailover';
 /** How a replica becomes master when its master is gone. */
 export type PromoteMethod = 'promote' | 'force' | 'takeover';
 
-/** Commands to send to one node. */
 export interface NodeCommandStep {
   readonly what: Text;
   readonly node: string;
@@ -78,7 +77,7 @@ export interface RoleSwitchPlan {
   /** Nodes of the shard, and sentinels, that do not respond. They are left out. */
   readonly unresponsiveNodes: readonly NodeRef[];
   readonly steps: readonly NodeCommandStep[];
-  /** What the failover costs, one sentence each. */
+  /** The side effects of the failover, one sentence each. */
   readonly consequences: readonly Text[];
 }
 

@@ -9,7 +9,7 @@ export interface ShardStopAction {
   readonly acceptsLoss: boolean;
   /** The nodes are started again at once. */
   readonly isPartOfRestart?: boolean;
-  /** Leaves out the holds for a master that saves its data, which are decided once its writes are paused. */
+  /** Leaves out the promotion blocks for a master that saves its data, which are decided once its writes are paused. */
   readonly isPreview?: boolean;
 }
 

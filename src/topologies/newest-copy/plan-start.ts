@@ -306,7 +306,7 @@ class ShardStartPlanner {
     return !comparer.hasAllWritesOf(replica, other) && !comparer.isPreferredOver(replica, other);
   }
 
-  /** The master stays down, so sentinels or a cluster will elect any replica that is not held back. */
+  /** The master stays down, so sentinels or a cluster will elect any replica without a promotion block. */
   #planWithoutMaster(): void {
     const { shard, action, comparer } = this;
     const { reportedMasterId: named } = shard;

@@ -131,7 +131,7 @@ export class ShardAnalyzer {
     const decide = (): ShardDecision => decideShardAction(this.#toShardState(), action);
     const limitsComparisonTime = action.kind === 'start' && !this.#hasMaster();
     let plan = await this.#decideAnsweringQuestions(decide, { ...options, limitsComparisonTime });
-    // A refusal, a hold or a second master would cost more than the comparison that may spare it.
+    // A refusal, a promotion block or a second master would cost more than the comparison that may spare it.
     const isCostly = ({ kind }: ShardStep): boolean => kind === 'hold' || kind === 'secondMaster';
     if (this.wasComparisonSkipped && (plan.losses.length > 0 || plan.steps.some(isCostly))) {
       this.#clearComparisonResults();

@@ -44,7 +44,7 @@ export function failureDetectionMs(topology: TopologySnapshot): number | undefin
   return topology.spec?.shape === 'cluster' ? topology.spec.nodeTimeoutMs : undefined;
 }
 
-/** Whether a node's last answer shows that it still has the value of a hold. */
+/** Whether a node's last poll result shows that it still has the value of a promotion block. */
 export function isPromotionBlockInEffect(
   { setting, masterName }: PromotionBlock,
   node: NodeSnapshot,

@@ -30,7 +30,7 @@ export async function hasNodeReachedPosition(
   return info !== undefined && infoShowsPositionReached(info, position) === true;
 }
 
-/** The value that a server has now for the setting of a hold. @throws NoRoute, NoReply, ServerError */
+/** The value that a server has now for the setting of a promotion block. @throws NoRoute, NoReply, ServerError */
 export async function readPromotionBlockSetting(
   connection: NodeConnection,
   { setting, masterName }: Pick<PromotionBlock, 'setting' | 'masterName'>,

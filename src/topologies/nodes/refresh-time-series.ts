@@ -27,7 +27,7 @@ export async function refreshTimeSeriesClusterMap(
 ): Promise<void> {
   const topology = monitor.store.get(topologyId);
   if (topology?.shape !== 'cluster' || topology.origin !== 'created') return;
-  // The nodes' last answers are no guide here: a node that has just started has not been polled yet.
+  // The nodes' last poll results are no guide here: a node that has just started has not been polled yet.
   const runningNodes = topology.nodes.filter((node) => node.container?.state === 'running');
   await awaitAllThenThrow(
     runningNodes.map(async ({ id, name }) => {

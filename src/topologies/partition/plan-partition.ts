@@ -10,7 +10,6 @@ import { mastersAtRisk, planHeal } from './plan-heal';
 
 export interface PartitionPlan {
   readonly topology: TopologySnapshot;
-  /** The nodes to cut off. */
   readonly nodesToCutOff: readonly NodeSnapshot[];
   readonly otherNodes: readonly NodeSnapshot[];
   /**

@@ -88,7 +88,7 @@ async function applyPromotionBlock(
   try {
     const connection = await monitor.connectionTo(node.id);
     const value = await readPromotionBlockSetting(connection, blockSetting);
-    // Either the user has set it, or an earlier hold has the value to go back to.
+    // Either the user has set it, or an earlier block has the value to go back to.
     if (value === PROMOTION_BLOCK_VALUES[blockSetting.setting]) return undefined;
     const record = promotionBlockOf(topology, node.id, { ...blockSetting, value });
     await writeShutdownRecord(await monitor.connect(), topology, record);
@@ -103,7 +103,7 @@ async function applyPromotionBlock(
 
 /**
  * Makes a stopped replica start as one that is not promoted. The files of discovered topologies are the user's, so their
- * replicas can only be held once they run.
+ * replicas can only be blocked once they run.
  * @throws Failure
  */
 export async function barPromotionAtNextStart(
@@ -118,7 +118,7 @@ export async function barPromotionAtNextStart(
   const [value = setting === 'replica-priority' ? '100' : 'no'] =
     lastDirectiveArgs(setting, directives) ?? [];
   if (configFile === undefined || value.toLowerCase() === PROMOTION_BLOCK_VALUES[setting]) return;
-  // The value of an earlier hold may have been set at run time, and so be newer than that in the file.
+  // The value of an earlier block may have been set at run time, and so be newer than that in the file.
   if (!promotionBlocksIn(await readShutdownRecords(engine, topology.id)).some((one) => one.node === node.id))
     await writeShutdownRecord(engine, topology, promotionBlockOf(topology, node.id, { setting, value }));
   const edit = (conf: string): string =>
@@ -126,9 +126,11 @@ export async function barPromotionAtNextStart(
   await editContainerFile(engine, id, configFile, edit, undefined);
 }
 
-/** For an operation that holds cluster replicas back by itself, so that `status` shows them if its process dies. */
+/**
+ * For an operation that blocks cluster replicas' promotion by itself, so that `status` shows them if its process dies.
+ */
 export interface PromotionBlockRecorder {
-  /** Neither method rejects: the hold matters more than its record. */
+  /** Neither method rejects: the block matters more than its record. */
   add(nodeId: string, previousValue: string): Promise<void>;
   remove(nodeId: string): Promise<void>;
 }

@@ -39,14 +39,14 @@ interface ReleasePromotionBlocksOptions {
   readonly waitMs?: number;
   /** Ids of stopped masters whose last writes the user has given up. */
   readonly replacedMasterIds?: readonly string[];
-  /** Ids of replicas that were held only for the moment of a start, and lack nothing. */
+  /** Ids of replicas that were blocked only for the moment of a start, and lack nothing. */
   readonly upToDateReplicaIds?: readonly string[];
 }
 
 /**
- * Restores the settings that holds.ts has changed, wherever no failover can lose data any longer, whichever process
- * changed them. The caller has the topology's lock. If it is canceled, it only stops waiting.
- * @returns remarks on the running nodes that stay held
+ * Restores the settings that promotion-blocks.ts has changed, wherever no failover can lose data any longer, whichever
+ * process changed them. The caller has the topology's lock. If it is canceled, it only stops waiting.
+ * @returns remarks on the running nodes that stay blocked
  * @throws Failure
  */
 export async function releasePromotionBlocks(
@@ -114,7 +114,10 @@ export async function releasePromotionBlocks(
   }
 }
 
-/** {@link releasePromotionBlocks} for an operation whose own failure is the one to report. `status` shows what stays held. */
+/**
+ * {@link releasePromotionBlocks} for an operation whose own failure is the one to report. `status` shows what stays
+ * blocked.
+ */
 export async function releasePromotionBlocksAfterFailure(
   scope: OperationScope,
   topologyId: string,
@@ -134,17 +137,17 @@ function isMasterBackOrReplaced(
   return topology.nodes.some((one) => complete.includes(one.id) && observedRole(one) === 'master');
 }
 
-/** A node that is up, with its hold. */
+/** A node that is up, with its promotion block. */
 interface BlockedNodeScope extends TopologyOperationScope {
   readonly node: NodeSnapshot;
   readonly promotionBlock: PromotionBlock;
   /** The stop of a master whose writes it may lack. */
   readonly stoppedMasterRecord: StoppedMasterRecord | undefined;
-  /** Whether the node was held only for the moment of a start. */
+  /** Whether the node was blocked only for the moment of a start. */
   readonly isUpToDate: boolean;
 }
 
-/** @returns a remark if the node stays held */
+/** @returns a remark if the node stays blocked */
 async function releasePromotionBlock(topologyScope: BlockedNodeScope): Promise<Remark | undefined> {
   const { monitor, topology, node, promotionBlock } = topologyScope;
   const setting = `${promotionBlock.setting} ${PROMOTION_BLOCK_VALUES[promotionBlock.setting]}`;
@@ -226,7 +229,7 @@ async function isBlockInConfigFile({
 /** A sentinel tries to reconnect once a second, but gives up an attempt at an unused address only after 15 s. */
 const RECONNECT_TIMEOUT_MS = 18_000;
 
-/** A sentinel keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. */
+/** A sentinel keeps a silent connection for half of down-after-milliseconds, so our block makes it try again later. */
 const BLOCKED_RECONNECT_TIMEOUT_MS = Number(PROMOTION_BLOCK_VALUES['down-after-milliseconds']) / 2 + 5000;
 
 /** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */

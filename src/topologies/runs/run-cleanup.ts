@@ -100,7 +100,7 @@ async function removeLeftoverTopology(
     // Until we had the lease, it could be reused or become an ordinary topology.
     const temporary = (await readTemporaryTopologies(engine)).get(id);
     if (!temporary || !shouldRemove(temporary, id)) return;
-    // A removal that is interrupted must not leave half a topology on offer.
+    // A removal that is interrupted must not leave half a topology marked as idle.
     if (temporary.idleMarker) await removeVolume(engine, temporary.idleMarker.volume);
     await removeTemporaryTopology(app, id, {
       ...UNCANCELABLE_OPERATION,

@@ -151,7 +151,7 @@ const removeDueLeftovers = (app: Application): Promise<unknown> =>
     warnOnError(app.log, 'cleaning up after earlier runs'),
   );
 
-/** A topology that is about to be created, or an unused one with the volume that offers it. */
+/** A topology that is about to be created, or an unused one with the volume of its idle marker. */
 type LeaseTarget = Pick<TopologyIdleMarker, 'topology' | 'imageId'> & { readonly volume?: string };
 
 /**

@@ -45,7 +45,6 @@ export interface TemporaryServer extends Pick<HelperContainer, 'output' | 'hasEx
   readonly name: string;
   readonly connection: NodeConnection;
   readonly containerId: string;
-  /** Stops and removes it. @throws Failure */
   stopAndRemove(): Promise<void>;
 }
 

@@ -269,7 +269,7 @@ async function failOverBeforeRestart(
 
 /**
  * Runs before masters stop. One with open slots could only be replaced by a replica that loses track of their keys, so
- * the move of these slots is finished first. If that fails, take-down.ts holds its replicas back instead.
+ * the move of these slots is finished first. If that fails, shut-down.ts blocks the promotion of its replicas instead.
  * @throws LockLostFailure, Cancelled
  */
 export async function finishOpenSlotsBeforeStop(

@@ -14,7 +14,7 @@ import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-starter';
 type StartContainers = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
 
 /**
- * The counterpart of take-down.ts. All nodes that are stopped, paused or cut off become reachable again through this
+ * The counterpart of shut-down.ts. All nodes that are stopped, paused or cut off become reachable again through this
  * function. It follows the steps of the shard planners, and lets no client write to a node before that node has its
  * role.
  * @throws LossNotAcceptedFailure, Failure, Cancelled
@@ -73,7 +73,7 @@ async function runStarters(
     if (ids.length === 0) return;
     for (const starter of starters) await starter.beforeStart(ids);
     await startContainers(ids, operation);
-    // Not cancellable: a replica that has started has to be held back.
+    // Not cancellable: a replica that has started needs its promotion block.
     await awaitAllThenThrow(starters.map((one) => one.afterStart(ids)));
   };
   const finishStarters = async (waitMs: number): Promise<Remark[]> =>

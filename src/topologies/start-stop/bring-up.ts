@@ -105,7 +105,7 @@ export async function createOrStart(
   await refuseWhileRestoring(monitor, existingTopology);
   operation.reportStep(text('Waiting until {0} is ready', existingTopology.name));
   await waitUntilTopologyVerified({ monitor, operation }, existingTopology.id, READY_TIMEOUT_MS);
-  // It is not ready for a failover while an interrupted restart still holds that off.
+  // It is not ready for a failover while an interrupted restart still blocks promotions.
   if (promotionBlocksIn(await readShutdownRecords(engine, existingTopology.id)).length > 0)
     await runLockedStep(operation, (lockedOperation) =>
       releasePromotionBlocks({ monitor, operation: lockedOperation }, existingTopology.id),

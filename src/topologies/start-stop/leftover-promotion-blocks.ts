@@ -1,4 +1,4 @@
-/** Ends what earlier operations have done to hold off a failover, and could not undo themselves. */
+/** Ends what earlier operations have done to block a promotion, and could not undo themselves. */
 
 import type { Application } from '../../core/application';
 import { readSentinelPauses, readShutdownRecords } from '../../core/docker/records/shutdown-records';
@@ -37,15 +37,15 @@ export async function resumeLeftoverSentinelPauses(
   return wakingNodeIds ? result : result.catch(noRemarksIfBusy);
 }
 
-/** Scripts start nodes side by side. The operation that is at work ends its own pauses and holds. */
+/** Scripts start nodes side by side. The operation that is at work ends its own pauses and promotion blocks. */
 function noRemarksIfBusy(error: unknown): Remark[] {
   if (error instanceof TopologyBusyFailure) return [];
   throw error;
 }
 
 /**
- * Releases the replicas that were held back for a master which somebody else has started since.
- * @returns remarks on those that stay held
+ * Releases the replicas whose promotion was blocked for a master which somebody else has started since.
+ * @returns remarks on those that stay blocked
  * @throws Failure, Cancelled
  */
 export async function releaseLeftoverPromotionBlocks(

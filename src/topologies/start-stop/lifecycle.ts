@@ -253,7 +253,7 @@ export interface StopNodesOptions {
 /** An election, and the other replicas' change to the new master, take this much longer than noticing the failure. */
 const ELECTION_GRACE_MS = 15_000;
 
-/** Nobody wants to wait longer for a stop. `status` then shows the replica that is still held back. */
+/** Nobody wants to wait longer for a stop. `status` then shows the replica whose promotion is still blocked. */
 const FAILOVER_TIMEOUT_MS = 60_000;
 
 /**
@@ -272,7 +272,8 @@ export async function stopNodes(
   const remarks: Remark[] = [];
   await using writeBlocks = new WriteBlocks(scope);
   for (const id of topologyIds) {
-    // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
+    // A replica may still have a promotion block for a master that Docker has brought back, and is needed as its
+    // successor now.
     await releasePromotionBlocks(scope, id);
     const topology = await monitor.queryNodesOrThrow(id, { retry: true });
     const servers = topology.nodes

@@ -50,7 +50,7 @@ const PAUSED_CATCH_UP_TIMEOUT_MS = 1000;
 /** Sentinels that wait this long do not notice a pause that is no longer renewed. */
 const MIN_SAFE_DOWN_AFTER_MS = WRITE_PAUSE_DURATION_MS * 1.5;
 
-/** Sees to it that no write of one master is lost while it is down. See take-down.ts for the order of the steps. */
+/** Sees to it that no write of one master is lost while it is down. See shut-down.ts for the order of the steps. */
 export class MasterStopGuard {
   readonly #server: StoppingServer;
   readonly #replicas: readonly NodeSnapshot[];
@@ -87,7 +87,7 @@ export class MasterStopGuard {
     return this.#stateAtStop;
   }
 
-  /** Whether a replica is held back while another one is going to take over. */
+  /** Whether a replica's promotion is blocked while another one is going to take over. */
   get awaitsFailover(): boolean {
     return this.#promotionBlockedIds.size > 0 && this.#safeSuccessors().length > 0;
   }
@@ -98,7 +98,7 @@ export class MasterStopGuard {
     const doesAnyNodeStayUp = this.topology.nodes.some((one) => isRunningOrPaused(one) && this.#staysUp(one));
     const expectsFailover =
       hasAutomaticFailover(this.topology) && remainingReplicas.length > 0 && doesAnyNodeStayUp;
-    // Replicas that respond are held back, which the result reports.
+    // Replicas that respond get a promotion block, which the result reports.
     if (!expectsFailover || this.#safeSuccessors().length > 0 || remainingReplicas.some(observedRole))
       return undefined;
     return text('No replica of {0} is responding, so no failover follows', this.node.name);
@@ -219,7 +219,7 @@ export class MasterStopGuard {
     return replicaKnowsOpenSlots(replica, this.node);
   }
 
-  /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
+  /** @returns whether writes were resumed, because the sentinels needed time to notice a promotion block */
   async #blockLaggingReplicaPromotion(waitMs: number, areWritesPaused: boolean): Promise<boolean> {
     const { operation } = this.scope;
     const { topology, node, policy } = this;
@@ -262,7 +262,7 @@ export class MasterStopGuard {
     return shardStepsOfKind(this.#plan.steps, kind).map(({ node }) => this.#analyzer.node(node));
   }
 
-  /** @returns the loss that is possible if the replica cannot be held */
+  /** @returns the loss that is possible if the replica's promotion cannot be blocked */
   async #blockPromotionOf(replica: NodeSnapshot): Promise<Text[]> {
     const { monitor, operation } = this.scope;
     const { topology, node } = this;

@@ -35,7 +35,7 @@ const SENTINEL_AGREEMENT_DURATION_MS = 2500;
 
 /** Makes sure that a master returns either while the sentinels still wait for it, or after they have replaced it. */
 export class SentinelFailoverGuard {
-  /** The replicas that were held back, because the sentinels could not be told to wait. */
+  /** The replicas whose promotion was blocked, because the sentinels could not be told to wait. */
   promotionBlockedReplicaIds: readonly string[] = [];
   hasPromotionBlocks = false;
   /** Whether some nodes are to be started or unpaused while sentinels are running. */
@@ -78,7 +78,7 @@ export class SentinelFailoverGuard {
     await operation.assertLockHeld?.();
     this.hasPromotionBlocks = true;
     const isPostponed = await postponeSentinelFailover(monitor, topologyBefore);
-    // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
+    // A failover may have begun before the block. The longer timeout would keep its leader waiting for frozen replicas.
     const release = () =>
       releasePromotionBlocks(this.scope, topology.id, {
         upToDateReplicaIds: this.promotionBlockedReplicaIds,

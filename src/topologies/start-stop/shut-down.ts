@@ -43,7 +43,7 @@ const STUCK_STOP_TIMEOUT_MS = 30_000;
  *
  * @param nodes the servers in the container, as they replied a moment ago
  * @param remarks gets what the result has to mention, also after a failure
- * @returns whether a replica stays held back until another one has taken over
+ * @returns whether a replica's promotion stays blocked until another one has taken over
  * @throws LossNotAcceptedFailure, DataNotLoadedFailure, Failure, Cancelled
  */
 export async function shutDownServers(

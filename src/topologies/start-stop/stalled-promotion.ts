@@ -94,8 +94,8 @@ export async function cancelStalledPromotions(
 const ELECTION_TIMEOUT_MS = 12_000;
 
 /**
- * For a replica that is about to come back without a master that has more. No hold stops the promotion of a chosen replica,
- * and after a reset the sentinel would know no other until that master is back.
+ * For a replica that is about to come back without a master that has more. No block stops the promotion of a chosen
+ * replica, and after a reset the sentinel would know no other until that master is back.
  * @throws LossNotAcceptedFailure, Failure, Cancelled
  */
 export async function refuseIfChosenForPromotion(

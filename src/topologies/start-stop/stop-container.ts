@@ -33,7 +33,7 @@ export async function queryNodesInContainers(
  * @param queriedServers the fresh result of {@link queryNodesInContainers}, also for the containers that stop together
  * with this one
  * @param startContainer starts the container again
- * @returns whether a replica stays held back until another one has taken over
+ * @returns whether a replica's promotion stays blocked until another one has taken over
  */
 export async function stopNodeContainerSafely(
   scope: OperationScope,

@@ -69,7 +69,7 @@ export class TopologyStarter implements TopologyOperationScope {
   readonly #writeBlocks: WriteBlocks;
   /** Ids of the paused nodes whose data can be backed up only once they are awake. */
   readonly #backUpLaterIds: string[] = [];
-  /** Whether the sentinels wait until they can have noticed that a replica is held back. */
+  /** Whether the sentinels wait until they can have noticed a promotion block. */
   #postponesElection = false;
   /** Ids of the nodes whose role can only be corrected once they run. */
   readonly idsToDemoteAfterStart: string[] = [];
@@ -129,12 +129,12 @@ export class TopologyStarter implements TopologyOperationScope {
       : [];
   }
 
-  /** Whether no node has to be started. Unpausing must be possible while another operation holds replicas back. */
+  /** Whether no node has to be started. Unpausing must be possible while another operation blocks promotions. */
   get #isUnpauseOnly(): boolean {
     return this.#startingNodes.every(isRunningOrPaused);
   }
 
-  /** Whether the lock would let this start prevent a failover, or end holds. @throws Failure */
+  /** Whether the lock would let this start prevent a failover, or end promotion blocks. @throws Failure */
   async wouldBenefitFromLock(): Promise<boolean> {
     if (this.#isUnpauseOnly && this.#hasPromotionBlocks) return true;
     return (
@@ -231,7 +231,7 @@ export class TopologyStarter implements TopologyOperationScope {
         this.#hasShutdownRecords = true;
         const blockThisReplica = () => blockPromotion(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
-          // The replica answers the queries that have waited for it before we can hold it back.
+          // The replica answers the queries that have waited for it before we can block its promotion.
           if (isRunningOrPaused(replica) && topology.shape === 'sentinel' && !this.#postponesElection) {
             this.#postponesElection = true;
             await postponeSentinelFailover(monitor, topology);
@@ -331,7 +331,7 @@ export class TopologyStarter implements TopologyOperationScope {
       }
   }
 
-  /** The same task, with the topology as its nodes reply now. @throws Failure */
+  /** The same scope, with the topology as its nodes reply now. @throws Failure */
   async #withFreshSnapshot(options?: { retry: boolean }): Promise<TopologyOperationScope> {
     const { monitor, operation } = this;
     return { monitor, topology: await monitor.queryNodesOrThrow(this.topology.id, options), operation };
@@ -342,7 +342,7 @@ export class TopologyStarter implements TopologyOperationScope {
     if (!firstNode) return;
     const scope = await this.#withFreshSnapshot();
     this.#remarks.push(...(await cancelStalledPromotions(scope, firstNode)));
-    // Beside a master that stays down, the order of a failover that was abandoned could get a held replica elected.
+    // Beside a master that stays down, the order of a failover that was abandoned could get a blocked replica elected.
     const isElectionPostponed = this.#postponesElection;
     const master =
       masterChosenBySentinels(scope.topology) ??
@@ -433,7 +433,7 @@ export class TopologyStarter implements TopologyOperationScope {
   async waitAndCleanUp(waitMs: number): Promise<Remark[]> {
     await this.#writeBlocks[Symbol.asyncDispose]();
     await this.#clientGate.end();
-    // Without the lock, the holds may be those of an operation that is under way.
+    // Without the lock, the promotion blocks may be those of an operation that is under way.
     const hasRecords = this.#hasShutdownRecords || this.#sentinelGuard.hasPromotionBlocks;
     if (!hasRecords || (this.#isUnpauseOnly && this.operation.withDeferredLock)) return this.#remarks;
     const doesMasterStayDown = this.#plans.some(({ analyzer: { shard } }) =>

@@ -53,7 +53,7 @@ export const NO_TEMPORARY_CHANGES: TemporaryChangesHandle = {
 };
 
 interface ChangeNoteOptions {
-  /** The caller's work lease, if it has one that outlasts the changes. */
+  /** The caller's operation lease, if it has one that outlasts the changes. */
   readonly creatorLease?: string | undefined;
   readonly savedSettings?: SettingsSavedBeforeRestart | undefined;
 }

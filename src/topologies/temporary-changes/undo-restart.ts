@@ -122,7 +122,7 @@ export async function restoreSettingsAfterRestart(
   };
 }
 
-/** Whether a start has set this setting on purpose: a hold, or the login for a new master. */
+/** Whether a start has set this setting on purpose: a promotion block, or the login for a new master. */
 const isSetByStart = (name: string, before: string | undefined, current: string | undefined): boolean =>
   Object.entries(PROMOTION_BLOCK_VALUES).some(
     ([setting, blockingValue]) => setting === name && blockingValue === current,

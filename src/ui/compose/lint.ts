@@ -255,7 +255,7 @@ async function hasNoContainers(
   }
 }
 
-/** Asks the user to accept the costs of a fix, before any file is changed. @throws Cancelled */
+/** Asks the user to accept the side effects of a fix, before any file is changed. @throws Cancelled */
 const confirmSideEffects = (sideEffects: readonly Text[]): Promise<unknown> =>
   askInDialog(t('Apply this fix?'), sideEffects.map(localize).join('\n\n'), t('Apply'));
 

@@ -31,7 +31,7 @@ export class Account {
   readonly #versions = [this.#version];
   /** What each node has in memory, or certainly has on disk if it is stopped. */
   readonly #copies = new Map<number, Data>();
-  /** Outdated nodes that the product had no chance to hold back, and why. */
+  /** Outdated nodes whose promotion the product had no chance to block, and why. */
   readonly #unguarded = new Map<number, string>();
   /** Since when the serving master lacks writes. */
   #outdated: Cause | undefined;

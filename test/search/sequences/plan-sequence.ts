@@ -75,7 +75,7 @@ class Planner {
       this.#demoted = undefined;
       this.dice.weighted(choices)();
     }
-    // Only an election shows that a hold is missing.
+    // Only an election shows that a promotion block is missing.
     if (this.#isElectionDue) this.#elect();
     return [...this.#steps, { by: 'us', command: 'start', nodes: [], waits: true }];
   }

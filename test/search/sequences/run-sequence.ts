@@ -58,7 +58,7 @@ function isPossible(step: Command, node: number, { running, paused, serving }: V
   if (step.command === 'drain') return node === serving?.node;
   const runs = running.find((one) => one.node === node);
   if (step.command === 'start') return !runs && !paused.includes(node);
-  // To confirm the promotion of a replica that is held back would be to accept a loss.
+  // To confirm the promotion of a replica with a promotion block would be to accept a loss.
   if (step.by === 'us' && step.confirms && runs?.isHeld) return false;
   return runs !== undefined && (step.command !== 'failover' || node !== serving?.node);
 }

@@ -184,7 +184,6 @@ function withTag(ref: string): string {
 }
 
 interface LayerProgress {
-  /** Bytes. */
   readonly downloadedBytes: number;
   readonly totalBytes: number;
 }

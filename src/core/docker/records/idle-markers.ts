@@ -44,7 +44,7 @@ export function writeIdleMarker(
 export const readIdleMarkers = async (engine: Engine): Promise<TopologyIdleMarker[]> =>
   idleMarkersIn(await listTopologyVolumes(engine));
 
-/** The newest offers come first, so that spare ones expire. */
+/** The newest idle markers come first, so that spare ones expire. */
 export function idleMarkersIn(volumes: readonly VolumeRow[]): TopologyIdleMarker[] {
   const idleMarkers = volumes.flatMap(({ name: volume, labels }) => {
     const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];

@@ -3,7 +3,7 @@
  * of these marks, and any one of them is enough:
  * - an empty volume, which outlasts the containers;
  * - a file on each node, which outlasts unused volumes;
- * - its offer for reuse, or the pin of its run (run-lease.ts).
+ * - its idle marker, or the pin of its run (run-lease.ts).
  *
  * A topology without a mark is an ordinary one, so losing marks never costs data.
  */

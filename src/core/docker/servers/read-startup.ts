@@ -33,7 +33,6 @@ import type { ContainerStartReader } from './next-restart';
 export interface ServerStartup {
   /** Whether its command starts a server, rather than something merely related to one. */
   readonly isServer: boolean;
-  /** Whether it may start several servers. */
   readonly mayStartSeveralServers: boolean;
   readonly isSentinel: boolean;
   /** Whether the container was started just now, and not because it had crashed. */
@@ -50,7 +49,6 @@ export interface ServerStartup {
   /** The port to try first: the configured one, or else the image's, or else the default. */
   readonly expectedPort: number;
   readonly login: Login | undefined;
-  /** Its names in its networks. */
   readonly networkAliases: readonly string[];
   /** The names that `--link` gives to other containers, for this one alone. */
   readonly links: readonly ContainerLinkAlias[];

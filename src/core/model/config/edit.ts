@@ -4,7 +4,6 @@ import { directiveNamesIn, setsDirective } from './directives';
 export interface ConfigChange {
   /** Directives whose lines are removed, in lower case. */
   readonly directivesToRemove: readonly string[];
-  /** Lines to append. */
   readonly linesToAdd: readonly string[];
 }
 

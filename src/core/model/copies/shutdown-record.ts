@@ -39,7 +39,7 @@ export const promotionBlocksIn = (records: readonly NodeShutdownRecord[]): Promo
 export const stoppedMasterRecordsIn = (records: readonly NodeShutdownRecord[]): StoppedMasterRecord[] =>
   records.filter((record) => record.kind === 'stop');
 
-/** The command that gives the setting of a hold a value. */
+/** The command that gives the setting of a promotion block a value. */
 export const promotionBlockCommand = ({ setting, masterName }: PromotionBlock, value: string): string[] =>
   masterName === undefined
     ? ['CONFIG', 'SET', setting, value]

@@ -190,7 +190,7 @@ const RULES_BY_EFFECT: Readonly<Record<NodeEffect, readonly RuleId[]>> = {
   ],
 };
 
-/** While a target stalls in an atomic migration, its replicas are held back. */
+/** While a target stalls in an atomic migration, the promotion of its replicas is blocked. */
 const SLOT_MOVE_RULES: readonly RuleId[] = [
   'views-differ',
   'two-owners',

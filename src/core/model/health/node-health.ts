@@ -93,7 +93,7 @@ function failureText({ what, why, next }: NonNullable<UnreachablePollResult['fai
 export const awaitsFirstPollResults = ({ nodes }: TopologySnapshot): boolean =>
   nodes.some((n) => n.pollResult.kind === 'pending' && !healthIfContainerNotRunning(n));
 
-/** Health of one node, judged by its last answer. */
+/** Health of one node, judged by its last poll result. */
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
   const healthFromContainer = healthIfContainerNotRunning(node);
   if (healthFromContainer) return healthFromContainer;
@@ -101,7 +101,7 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
   return (observedRole(node) && healthInPartition(node, healthFromPoll, snapshot)) ?? healthFromPoll;
 }
 
-/** Undefined if there is no partition, or if the node's own answer says more. */
+/** Undefined if there is no partition, or if the node's own poll result says more. */
 function healthInPartition(
   node: NodeSnapshot,
   healthFromPoll: Health,
@@ -321,7 +321,7 @@ export function monitoredMasterName(snapshot: TopologySnapshot): string {
   return mostCommon(names) ?? (snapshot.spec ? masterNameOf(snapshot.spec) : snapshot.name);
 }
 
-/** Health of one sentinel, judged by its own answer. */
+/** Health of one sentinel, judged by its own poll result. */
 function sentinelHealth(pollResult: SentinelPollResult, snapshot: TopologySnapshot): Health {
   const [view] = pollResult.masterViews;
   if (awaitsManualSetup(snapshot) && !view?.ckquorumReply.startsWith('OK'))

@@ -31,7 +31,7 @@ export interface TopologyDisplayState {
 export const isWarningOrError = (level: HealthLevel): boolean => level === 'warning' || level === 'error';
 
 /**
- * A topology for the views, in which a slow node keeps its place and its last answer, and is marked. Nothing may be
+ * A topology for the views, in which a slow node keeps its place and its last poll result, and is marked. Nothing may be
  * planned from it without asking the nodes again.
  */
 export const toDisplaySnapshot = oncePerSnapshot((snapshot: TopologySnapshot): TopologySnapshot => {
@@ -94,7 +94,7 @@ export function displayStateOf(
         hasFailedUnexpectedly(node, snapshot) || isWarningOrError(nodeHealthToDisplay(node, snapshot).level),
     );
   if (hasProblem) return state;
-  // An old answer confirms nothing, and that it contradicts newer ones is no problem.
+  // An old poll result confirms nothing, and that it contradicts newer ones is no problem.
   const sentence = text('{0}: {1}', shortNameList(slowNodes), text('slow to reply'));
   return { health: { level: 'pending', sentence }, findings: state.findings, areSymptomsExpected: true };
 }

@@ -19,7 +19,6 @@ export interface PartitionSide {
   readonly nodes: readonly NodeSnapshot[];
   /** The nodes that this side takes for masters, on either side. */
   readonly masters: readonly NodeSnapshot[];
-  /** The nodes that this side considers down. */
   readonly nodesSeenAsDown: readonly NodeSnapshot[];
   /** How many of the sentinels, or of the cluster's masters, respond on this side. Undefined without any. */
   readonly voterCounts: { readonly here: number; readonly all: number } | undefined;

@@ -196,7 +196,7 @@ export const refusingStreamIds = (
     one.kind === 'otherId' && one.requestedId === replicationId ? one.masterId : [],
   );
 
-/** The forks in the logs, and those in INFO of which the logs say nothing. */
+/** The divergence points in the logs, and those in INFO of which the logs say nothing. */
 export function divergencePointsInLogsAndInfo(
   topology: TopologySnapshot,
   logs: ReplicationLogs,

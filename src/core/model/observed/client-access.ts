@@ -20,7 +20,7 @@ export interface NodeAccessFix {
 
 export interface ClientAccessFix {
   readonly nodes: readonly NodeAccessFix[];
-  /** How to make those changes, and what they cost. */
+  /** How to make those changes, and their side effects. */
   readonly notes: readonly Text[];
   /** What works without a change to any server. */
   readonly alternative: Text;
@@ -49,6 +49,5 @@ export interface ClientAccessVerdict {
 
 /** Client access never affects a topology's health. */
 export interface ClientAccess extends Readonly<Record<ClientOrigin, ClientAccessVerdict>> {
-  /** The host name of this machine. */
   readonly localHostName: string;
 }

@@ -1,4 +1,4 @@
-/** The settings with which a failover is held off, and their values meanwhile. */
+/** The settings with which a promotion is blocked, and their values meanwhile. */
 export const PROMOTION_BLOCK_VALUES = {
   'replica-priority': '0',
   'cluster-replica-no-failover': 'yes',

@@ -20,7 +20,7 @@ export interface UnfinishedChange {
   readonly leaving: readonly string[];
   /** Whether slots remain to be distributed. */
   readonly rebalance: boolean;
-  /** The lease of the work on it, if the record names one. */
+  /** The lease of the operation on it, if the record names one. */
   readonly creator?: string | undefined;
   /**
    * The request that a repair applies again. Undefined after a failure or a cancellation, where the user decides how to

@@ -64,7 +64,7 @@ function toPeerReport(role: IntendedRole, { ip, port, flags, runId }: ListedServ
   return { ip, port, role, isUp: !hasDownFlag(flags), id: runId };
 }
 
-/** Everything that an answer says about other servers. */
+/** Everything that a poll result says about other servers. */
 export function peerReportsIn(pollResult: PollResult): PeerReport[] {
   if (pollResult.kind === 'sentinel')
     return pollResult.masterViews.flatMap((view): PeerReport[] => [

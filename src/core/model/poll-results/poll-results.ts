@@ -10,7 +10,7 @@ export const shouldPoll = (container: ContainerFacts | undefined): boolean =>
   container.disconnectedFromNetwork === undefined &&
   !container.isMachineUnreachable;
 
-/** The answer of a node that is not polled; undefined if it is. @param now ms since 1970 */
+/** The poll result of a node that is not polled; undefined if it is. @param now ms since 1970 */
 export function pollResultFromContainer(
   container: ContainerFacts,
   previous: PollResult | undefined,
@@ -41,7 +41,7 @@ function unresponsiveMachinePollResult(
   return { kind: 'unreachable', since: now, reason: 'timeout', cause, failure };
 }
 
-/** A sentinel's answer, limited to the masters of this topology. It may monitor others as well. */
+/** A sentinel's poll result, limited to the masters of this topology. It may monitor others as well. */
 export function withViewsOfMasters(
   pollResult: PollResult,
   masterNames: readonly string[] | undefined,

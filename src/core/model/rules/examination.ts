@@ -9,7 +9,6 @@ export interface UncheckedInput {
   readonly input: RuleInput | 'findings';
   /** Says what could not be checked, and why. */
   readonly reason: Text;
-  /** Node ids. */
   readonly nodeIds: readonly string[];
   /** The rules that need the input. */
   readonly rules: readonly RuleId[];

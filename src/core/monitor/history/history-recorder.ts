@@ -16,18 +16,18 @@ interface NodeHistory {
   /** The time of the latest point, ms. */
   lastPointAt: number;
   lastOffsetReading?: OffsetReading | undefined;
-  /** The replication id in its latest answer, however old. */
+  /** The replication id in its latest poll result, however old. */
   replicationId?: string;
 }
 
-/** After this many intervals without an answer, the curve has a gap. */
+/** After this many intervals without a poll result, the curve has a gap. */
 const MAX_MISSED_INTERVALS = 4;
 
 /** The least time between two checks for an outage, for each node of the topology. */
 const PER_NODE_OUTAGE_CHECK_INTERVAL_MS = 5;
 
 /**
- * The last five minutes of every data node, kept while its topology exists. Points come from the nodes' answers, so
+ * The last five minutes of every data node, kept while its topology exists. Points come from the nodes' poll results, so
  * there is a gap for any time when no one was viewing the topology.
  */
 export class ReplicationHistory {
@@ -79,7 +79,7 @@ export class ReplicationHistory {
       const nodes = topology.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
       for (const node of nodes) this.#recordSample(node, topology);
       const outageLog = this.#outageLogs.get(topology.id) ?? new OutageLog();
-      // This runs for every answer, and finding an outage takes all nodes into account.
+      // This runs for every poll result, and finding an outage takes all nodes into account.
       if (this.now() - outageLog.observedAt < topology.nodes.length * PER_NODE_OUTAGE_CHECK_INTERVAL_MS)
         continue;
       outageLog.observe(findConfirmedOutage(topology), this.now(), MAX_MISSED_INTERVALS * this.intervalMs());

@@ -101,7 +101,7 @@ export function secondsSinceMasterContact(node: NodeSnapshot, snapshot: Topology
 }
 
 /**
- * The sample that a node's last answer adds to its history.
+ * The sample that a node's last poll result adds to its history.
  * @param previousReading the master's offset in the previous round
  */
 export function historySampleOf(

@@ -47,7 +47,7 @@ interface ListingContext {
 }
 
 /**
- * Builds the topologies from the containers' labels. A node keeps its previous answer while the same container is
+ * Builds the topologies from the containers' labels. A node keeps its previous poll result while the same container is
  * running; a stopped node has none.
  */
 export function topologiesFromLabels(

@@ -33,9 +33,9 @@ export class UnfinishedOperationTracker {
   constructor(private readonly log: Log) {}
 
   /**
-   * Records the unfinished work, and reads the leases if there is any.
+   * Records the unfinished operations, and reads the leases if there are any.
    * @param nodes the labels of the nodes that are not known to be complete, and the records of changes
-   * @returns whether work on some of these nodes has ended since the last call
+   * @returns whether an operation on some of these nodes has ended since the last call
    * @throws Failure
    */
   async update(
@@ -52,7 +52,7 @@ export class UnfinishedOperationTracker {
         this.#leaseWatcher.observe([], Date.now());
       });
     }
-    // Work that has finished since its record was read has no lease any more, like work that was killed.
+    // An operation that has finished since its record was read has no lease any more, like one that was killed.
     const volumes = hasRecords ? await listAllVolumes(engine) : [];
     const volumeExists = ({ volume }: { readonly volume: string }): boolean =>
       volumes.some(({ name }) => name === volume);
@@ -65,7 +65,7 @@ export class UnfinishedOperationTracker {
     return hasSomeOperationEnded;
   }
 
-  /** Work that names no lease has ended. */
+  /** An operation that names no lease has ended. */
   hasEnded(leaseName: string | undefined): boolean {
     return leaseName === undefined || this.#leaseWatcher.holderStateOf(leaseName) === 'gone';
   }
@@ -106,7 +106,7 @@ export class UnfinishedOperationTracker {
     return dataRestore;
   }
 
-  /** Whether any work on a topology has not been seen to end. */
+  /** Whether any operation on a topology has not been seen to end. */
   hasRunningOperation(topology: TopologySnapshot): boolean {
     return (
       this.#leaseNamesOf(topology).some((lease) => !this.hasEnded(lease)) ||
@@ -115,7 +115,7 @@ export class UnfinishedOperationTracker {
   }
 
   /**
-   * Waits until it is known whether the work on these topologies is still running.
+   * Waits until it is known whether the operations on these topologies are still running.
    * @returns whether any lease was uncertain
    * @throws Failure
    */
@@ -125,8 +125,8 @@ export class UnfinishedOperationTracker {
   }
 
   /**
-   * Finds out which work on a topology has ended, including work that nothing listed depends on.
-   * @returns a function that tells whether the work with a given lease name has ended
+   * Finds out which operations on a topology have ended, including those that nothing listed depends on.
+   * @returns a function that tells whether the operation with a given lease name has ended
    * @throws Failure
    */
   async readOperationEndedCheck(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {

@@ -30,7 +30,7 @@ function meterOf(connection: NodeConnection, runId: string): ClientUsageMeter {
 
 /**
  * Asks a node for everything a snapshot contains about it, in one pipeline. Never throws: a node that does not respond
- * yields an answer that says so.
+ * yields a poll result that says so.
  * @param now returns the current time, ms
  * @param timeoutMs how long to wait, ms
  */

@@ -18,7 +18,7 @@ interface DiscoveryContext {
   /** The addresses of the network interfaces of the engine's host, if they are known. */
   readonly hostAddresses?: readonly string[];
   readonly previousSnapshot: TopologySnapshot | undefined;
-  /** The server's latest answer, if it has been queried. */
+  /** The server's latest poll result, if it has been queried. */
   readonly pollResultOf: (server: ContainerObservation) => PollResult | undefined;
   /** ms since 1970. */
   readonly now: number;
@@ -120,7 +120,7 @@ function toExternalNode(peer: MissingPeer, topologyId: string): NodeWithoutRole 
   return { id: `${topologyId}/${name}`, name, host: peer.ip, port: peer.port, pollResult };
 }
 
-/** A node's role and shard in a discovered topology. No plan exists, so they are derived from the nodes' answers. */
+/** A node's role and shard in a discovered topology. No plan exists, so they are derived from the nodes' poll results. */
 type AssignedRole = Pick<NodeSnapshot, 'intendedRole' | 'shard'>;
 
 const DEFAULT_ROLE: AssignedRole = { intendedRole: 'replica', shard: 0 };

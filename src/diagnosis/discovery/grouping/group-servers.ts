@@ -58,11 +58,11 @@ interface GroupDraft {
 }
 
 /**
- * Turns the answers from container ports, or from addresses, into servers and topologies. Equal run ids are one server.
- * Servers are grouped by ids if they report them, and otherwise by addresses. A sentinel belongs to the group of every
- * master it monitors. A server that does not respond stays in its last group unless others mention it. A server that
- * has not run since it was discovered belongs to a group only if other servers, its files, or its command say so.
- * Servers that were meant to be connected, but are not, form one group as well (intended-masters.ts,
+ * Turns the poll results from container ports, or from addresses, into servers and topologies. Equal run ids are one
+ * server. Servers are grouped by ids if they report them, and otherwise by addresses. A sentinel belongs to the group
+ * of every master it monitors. A server that does not respond stays in its last group unless others mention it. A
+ * server that has not run since it was discovered belongs to a group only if other servers, its files, or its command
+ * say so. Servers that were meant to be connected, but are not, form one group as well (intended-masters.ts,
  * intended-cluster-peers.ts), as do those that the user grouped explicitly.
  * @param hostAddresses addresses of the engine's host, if known
  */

@@ -89,7 +89,10 @@ export function sentinelMentionsIn(pollResult: NodeReply): SentinelMentions[] {
   }));
 }
 
-/** A key that changes only when an answer shows another server, other peers, slots or another role, or its first keys, which is when servers must be grouped again. */
+/**
+ * A key that changes only when a poll result shows another server, other peers, slots or another role, or its first
+ * keys, which is when servers must be grouped again.
+ */
 export function groupingKeyOf(pollResult: NodeReply): string {
   const mentions = [
     ...peerReferencesIn(pollResult),

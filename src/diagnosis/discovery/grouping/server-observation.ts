@@ -5,10 +5,10 @@ import type { PeerReport } from '../../../core/model/poll-results/peer-reports';
 import type { PollResult } from '../../../core/model/snapshot';
 import type { ContainerLinkAlias, MonitoredMaster } from '../../../core/startup/container';
 
-/** The answer of a node that is able to report on itself and others. */
+/** The poll result of a node that is able to report on itself and others. */
 export type NodeReply = Extract<PollResult, { kind: 'data' | 'sentinel' }>;
 
-/** A route to a server, and the answer from there. Several may lead to the same server. */
+/** A route to a server, and the poll result from there. Several may lead to the same server. */
 export type ServerObservation = ContainerObservation | AddressObservation;
 
 interface ServerObservationBase {
@@ -18,7 +18,7 @@ interface ServerObservationBase {
   /** The port it listens on in its container's network, or the one that was dialed. */
   readonly port: number;
   readonly kind: 'data' | 'cluster' | 'sentinel';
-  /** Its current answer; undefined if it is not running or does not respond. */
+  /** Its current poll result; undefined if it is not running or does not respond. */
   readonly currentReply: NodeReply | undefined;
   /** Its latest known cluster node id, sentinel id, and run id. */
   readonly ids: readonly string[];
@@ -38,7 +38,6 @@ export interface ContainerObservation extends ServerObservationBase {
   readonly otherPort?: number | undefined;
   /** Set if it uses TLS: whether it requires client certificates. */
   readonly tls?: 'server' | 'mutual' | undefined;
-  /** Its names in its networks. */
   readonly networkAliases: readonly string[];
   readonly linkAliases?: readonly ContainerLinkAlias[] | undefined;
   /**
@@ -63,7 +62,7 @@ export interface AddressObservation extends ServerObservationBase {
   readonly container?: undefined;
   readonly address: ServerAddress;
   readonly pollResult: PollResult;
-  /** Its last answer, for its role and its shard while it is silent. */
+  /** Its last poll result, for its role and its shard while it is silent. */
   readonly lastReply?: NodeReply | undefined;
   /** Every `host:port` that is known to stand for the server that answered. */
   readonly addresses: readonly string[];
@@ -88,7 +87,7 @@ export const isInContainer = (observation: ServerObservation): observation is Co
 export const listensOnPort = ({ port, otherPort }: ContainerObservation, containerPort: number): boolean =>
   port === containerPort || otherPort === containerPort;
 
-/** The ids by which others refer to the server that gave this answer. */
+/** The ids by which others refer to the server that gave this poll result. */
 export function serverIdsIn(pollResult: NodeReply): string[] {
   const nodeId = pollResult.kind === 'sentinel' ? pollResult.myId : (pollResult.cluster?.myId ?? '');
   return [nodeId, pollResult.server.runId].filter((id) => id !== '');

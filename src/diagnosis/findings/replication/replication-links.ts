@@ -51,7 +51,6 @@ import { adviseOnUnexplainedLink, redisCliLineFor } from '../next-step';
 import { adviseCheckingRemoteMachine } from '../nodes-outside-engine';
 import { breakReplicationLoopRemedy } from './replica-loop';
 
-/** The rule that reports a broken link. */
 type BrokenLinkRuleId = Extract<RuleId, `link-${string}` | 'sync-fails' | 'upstream-away'>;
 
 /** A replica without a link to its master, and the likely cause. */

@@ -160,7 +160,7 @@ export const promotionStillBlockedRule = defineRule({
   summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
   severities: ['warning'],
   repairKinds: ['releaseHolds', 'startNodes', 'unpauseNodes', 'joinNetwork'],
-  // A restart keeps its holds for as long as it takes.
+  // A restart keeps its promotion blocks for as long as it takes.
   reportAfterMs: 15_000,
   find: (snapshot) => {
     const promotionBlocks = nodesWithPromotionBlock(snapshot);

@@ -17,7 +17,7 @@ import { type ConnectionSubscriptions, SubscribedChannels } from './subscribed-c
 
 /** The state of one program, as learned from its commands and their replies. */
 export class ProgramTraffic {
-  /** By kind of work and shard. */
+  /** By command kind and shard. */
   readonly workloads = new Map<string, Workload>();
   readonly patternTrackers = new PatternTrackerSet();
   readonly channels = new SubscribedChannels();
@@ -54,7 +54,7 @@ export class TrafficConnection implements ForwardedConnectionInfo {
   name = '';
   library = '';
   libraryVersion = '';
-  /** The work that the connection has done, by kind of work and shard. */
+  /** The workloads of the connection, by command kind and shard. */
   readonly workloadsByKey = new Map<string, ProgramWorkload>();
   /** The entry of `workloadsByKey` that was last looked up, which the reply and often the next command need again. */
   lastWorkloadLookup?:

@@ -24,7 +24,7 @@ export const isApplicationCommand = (command: string): boolean =>
 
 export const isScriptCommand = (command: string): boolean => SCRIPT_COMMAND_PATTERN.test(command);
 
-/** Sorts commands into kinds of work, which fail separately. */
+/** Sorts commands into kinds that fail separately. */
 export class CommandClassifier {
   readonly #kindByCommand = new Map<string, string | undefined>();
   /** For each slot, the first slot of its master. That stays the same in a failover. Undefined outside a cluster. */
@@ -45,7 +45,7 @@ export class CommandClassifier {
   }
 
   /**
-   * The kind of work that a command is. Keys play no part: workers change the order of their queues, and clients
+   * The kind of a command. Keys play no part: workers change the order of their queues, and clients
    * subscribe again with one command for all channels.
    * @returns undefined if the command is no work
    */

@@ -27,7 +27,7 @@ interface ErrorRun {
   readonly servedCountAtStart: number;
 }
 
-/** The kinds of replies that one piece of work gets, before a fault and after it. Times are in ms since 1970. */
+/** The kinds of replies that one workload gets, before a fault and after it. Times are in ms since 1970. */
 export class ReplyStats {
   /** Counted from the first value: the replies before that belong to the program's start. */
   #counts = { value: 0, null: 0, error: 0 };
@@ -66,7 +66,7 @@ export class ReplyStats {
     this.#lastErrorCode = undefined;
   }
 
-  /** @param isAfterRecovery whether the error came after the recovery, and so counts against the work */
+  /** @param isAfterRecovery whether the error came after the recovery, and so counts against the workload */
   noteError(code: string, node: string, at: number, count: number, isAfterRecovery: boolean): void {
     if (this.#lastErrorAtByCode.size < MAX_ERROR_CODES || this.#lastErrorAtByCode.has(code))
       this.#lastErrorAtByCode.set(code, at);
@@ -84,7 +84,7 @@ export class ReplyStats {
     this.#lastErrorCode = code;
   }
 
-  /** Returns the error that counts most against this work, and when that error first came. */
+  /** Returns the error that counts most against this workload, and when that error first came. */
   worstNewError(now: number): (NewWorkloadError & { readonly since: number }) | undefined {
     const lastingCode = [...this.#errorRuns].find(([code, run]) => this.#isLasting(code, run, now))?.[0];
     const code = lastingCode ?? this.#lastErrorCode;
@@ -98,7 +98,7 @@ export class ReplyStats {
     return { node: run.node, code, recurrence: weight, since: run.arrivals.firstAt };
   }
 
-  /** Set if the work got values before the fault, and since gets only replies that were the exception. */
+  /** Set if the workload got values before the fault, and since gets only replies that were the exception. */
   get replyChange(): 'empty' | 'errors' | undefined {
     const { value, null: empty, error } = this.#countsBeforeFault;
     if (value < MIN_REGULAR_BURSTS) return undefined;

@@ -238,7 +238,7 @@ export async function solveStepForLearner(
   await waitForStepCompletion(app, topologyId, stepIndex, operation);
 }
 
-/** A check queries the nodes, and their answers would trigger the next check at once. */
+/** A check queries the nodes, and their poll results would trigger the next check at once. */
 const CHECK_INTERVAL_MS = 500;
 
 /**

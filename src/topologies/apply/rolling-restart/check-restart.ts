@@ -191,7 +191,6 @@ async function concurrentTrialLimit({ monitor, topology }: RollingRestartScope):
 }
 
 interface ConfigurationTestResult {
-  /** By the id of the node. */
   readonly trialOptionsByNodeId: ReadonlyMap<string, TrialServerOptions>;
   /** Ids of the replicas that go back to their previous image. They copy their master instead of loading their files. */
   readonly revertingIds: ReadonlySet<string>;

@@ -35,7 +35,6 @@ export class ChangeRolledBackFailure extends Failure {}
 
 /** The state of a rolling restart. Its topology is the one before the first restart. */
 interface RestartRun extends RollingRestartScope<NodeProvisioner> {
-  /** Ids of the nodes that lack the change. */
   readonly pendingNodeIds: Set<string>;
   /** Ids of the replicas whose data is yet to be compared with their master's. */
   readonly uncomparedReplicaIds: Set<string>;

@@ -48,7 +48,6 @@ import {
 import type { RollingRestartScope } from './rolling-restart-scope';
 
 interface NodeRestart extends RollingRestartScope<NodeProvisioner> {
-  /** Ids of the nodes that lack the change. */
   readonly pendingNodeIds: ReadonlySet<string>;
   /** For a replica: it gives up its files, and copies its master. */
   readonly startsEmpty?: boolean;

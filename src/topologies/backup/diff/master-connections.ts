@@ -11,7 +11,7 @@ import { isExpectedError, isServerRequestError } from '../../nodes/server-errors
 import { findDataMasters, type TopologyWithMasters } from '../data-masters';
 import { openRestoreTarget, type RestoreTarget } from '../restore/restore-target';
 
-/** Keys are no longer where they were when the work began. */
+/** Keys are no longer where they were when the operation began. */
 export class MastersChangedFailure extends Failure {
   constructor(topologyName: string) {
     super(text('The masters or slots of {0} keep changing', topologyName), {

@@ -220,7 +220,7 @@ export const GENTLE_MIGRATION_PACE: MigrationPace = {
 /** Commands per second from which a server's clients are worth slowing down for. */
 const BUSY_OPS_PER_SECOND = 20;
 
-/** Chooses the pace for moving keys between some nodes by their load at the last answer. */
+/** Chooses the pace for moving keys between some nodes by their load at the last poll. */
 export const chooseMigrationPace = (nodes: readonly NodeSnapshot[]): MigrationPace =>
   nodes.some(
     ({ pollResult }) => pollResult.kind === 'data' && pollResult.server.opsPerSecond >= BUSY_OPS_PER_SECOND,

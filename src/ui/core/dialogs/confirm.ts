@@ -39,7 +39,7 @@ export async function askInDialog(
   return answer;
 }
 
-/** Shows progress that can be canceled, and asks about a loss that the work refuses. @throws Failure, Cancelled */
+/** Shows progress that can be canceled, and asks about a loss that the action refuses. @throws Failure, Cancelled */
 export const runWithProgressAndLossPrompt = <T>(
   { log }: CommandContext,
   title: string,

@@ -19,7 +19,7 @@ import { restoreAndDie } from './restore-and-die';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
-/** A work that is cancelled when a step begins. */
+/** A scope that is cancelled when a step begins. */
 const cancelledAt = (begin: string) =>
   work((step, cancel) => {
     if (step.startsWith(begin)) cancel();

@@ -53,7 +53,7 @@ async function rewrite(nodes: readonly NodeSnapshot[]): Promise<void> {
 
 /** Every node answers, and data nodes have the module. */
 async function well(topologyId: string): Promise<void> {
-  // Right after `docker restart`, the monitor still has the old answers and is about to close the old connections.
+  // Right after `docker restart`, the monitor still has the old poll results and is about to close the old connections.
   await pollTopology(fixture.monitor, topologyId);
   const t = await fixture.see(
     topologyId,

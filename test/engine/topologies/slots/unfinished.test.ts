@@ -143,7 +143,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(render((failure as Failure).what)).toContain(to.name);
     expect(Date.now() - died).toBeLessThan(30_000);
 
-    // The heir of the target has its keys, and may know nothing of open slots.
+    // The successor of the target has its keys, and may know nothing of open slots.
     await fixture.see(t.id, 'the replica took over', 30_000, ({ nodes }) =>
       nodes.some((n) => n.id !== to.id && n.shard === to.shard && observedRole(n) === 'master'),
     );

@@ -224,7 +224,8 @@ export class Ledger {
       return 'Docker unpaused a replica that lacked them';
     const crashed = isCrash(step) ? ended : [];
     const isCutOff = crashed.includes(node) || (step.command === 'pause' && step.nodes.includes(node));
-    // Nobody can keep a running replica from being elected. One that is stopped or paused has to be held back when it returns.
+    // Nobody can keep a running replica from being elected. One that is stopped or paused needs a promotion block when
+    // it returns.
     const hasSuccessor = after.running.some((other) => other.node !== node);
     if (isCutOff && before?.serving?.node === node && !isReplicated && hasSuccessor)
       return `no replica had them at ${describeStep(step)}`;

@@ -6,7 +6,7 @@ import type { TopologyShape } from '../../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
-/** Shows a activity one round of answers after the other, a second apart; gives what it says then. */
+/** Shows a activity one round of poll results after the other, a second apart; gives what it says then. */
 function watch(shape: TopologyShape = 'replication', shards: readonly number[] = []) {
   const sightings = new NodeChangeDetector();
   const activity = new ActivityLog();

@@ -3,7 +3,7 @@ import type { FindingRule, RuleInput } from '../../../../src/core/model/rules/ru
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
 
-/** The input that each field comes from. Undefined: INFO, or the commands that give a node's answer. */
+/** The input that each field comes from. Undefined: INFO, or the commands that give a node's poll result. */
 const INPUTS: Record<keyof NodeEvidence, RuleInput | undefined> = {
   at: undefined,
   counters: undefined,

@@ -14,7 +14,7 @@ function owner(slots: SlotRange, epoch: number): PollResult {
   return master(1, [], view('me', { ...Object.fromEntries(others), me: [slots] }));
 }
 
-/** @returns after each round of answers, the nodes that clients should no longer use */
+/** @returns after each round of poll results, the nodes that clients should no longer use */
 function outdatedAfter(...rounds: readonly PollResult[][]): string[][] {
   const log = new TrafficLog('n0', new Set());
   const follower = new MasterChangeTracker(log);

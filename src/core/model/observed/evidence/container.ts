@@ -39,7 +39,6 @@ export interface ContainerEvidence extends ProcessFacts {
   /** Started with `--rm`: the engine deletes it, with its anonymous volumes, as soon as it stops. */
   readonly isAutoRemoved: boolean;
   readonly networks: readonly NetworkEvidence[];
-  /** The id of the container whose network it uses. */
   readonly networkContainerId?: string | undefined;
   /** The host names that resolve to it while it runs. */
   readonly hostNames?: readonly string[];

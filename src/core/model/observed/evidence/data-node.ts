@@ -34,7 +34,6 @@ export interface DataNodeEvidence {
 export interface MisdirectedCommandCounts {
   /** Requests for the map of a cluster, while cluster mode is off. */
   readonly cluster: number;
-  /** Writes while it was a replica. */
   readonly writesToReplica: number;
   /** Commands whose keys are in several slots of its cluster. */
   readonly crossSlot: number;
@@ -75,6 +74,5 @@ export interface ReplicationCounters {
   readonly replicationId: string;
   /** Bytes per second that it is replicating, by its own measurement of the last two seconds. */
   readonly currentBytesPerSecond?: number;
-  /** The machine's memory in bytes. */
   readonly systemMemoryBytes: number;
 }

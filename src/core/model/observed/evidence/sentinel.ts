@@ -2,7 +2,6 @@ import type { MaskedLogin } from './auth-rules';
 
 /** The facts about a sentinel, from SENTINEL MASTERS, SENTINEL CONFIG GET and its configuration file. */
 export interface SentinelEvidence {
-  /** The masters that it monitors. */
   readonly monitoredMasters?: readonly MonitoredMasterEvidence[] | undefined;
   /**
    * Whether it may show an address for a master of which it has a host name, as it does if it resolves such names but

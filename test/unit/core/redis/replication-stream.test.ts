@@ -7,9 +7,9 @@ const encode = (words: readonly string[]): string =>
 
 const bytes = fc.uint8Array({ maxLength: 20 }).map((word) => Buffer.from(word).toString('latin1'));
 
-test('commands arrive with their offsets however the stream is cut, and none after the end', () => {
+test('commands arrive with their offsets however the stream is cut, and none after the end', async () => {
   const commands = fc.array(fc.array(bytes, { minLength: 1, maxLength: 4 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(commands, fc.integer({ min: 1, max: 50 }), (sent, chunkBytes) => {
       let offset = 1000;
       const expected = sent.map((words) => {

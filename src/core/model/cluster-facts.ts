@@ -58,3 +58,6 @@ export function slotsOfShard(node: NodeSnapshot): readonly SlotRange[] {
 }
 
 export const configEpochOf = (node: NodeSnapshot): number => myselfEntryOf(node)?.configEpoch ?? 0;
+
+/** Unless `cluster-port` is set, a node's bus port is this much higher than its port. */
+export const CLUSTER_BUS_PORT_OFFSET = 10_000;

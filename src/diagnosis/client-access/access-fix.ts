@@ -11,6 +11,7 @@ import {
   isLoopback,
   remoteHostOf,
 } from '../../core/model/addresses/addresses';
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import { buildConnectionInfo, formatHostPort, natMapOf } from '../../core/model/connection-info';
 import {
   type ServerCapability,
@@ -29,7 +30,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, observedRole } from '../../core/model/topology';
 import { userActionTitle } from '../../core/model/user-actions';
-import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
+import { settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
 import { type ClientProbeResults, findReachableNodeAddress } from './client-route';
 import { DEFAULT_BRIDGE_NETWORK, HostPortAllocator, PUBLISHED_PORT_PLACEHOLDER } from './host-ports';

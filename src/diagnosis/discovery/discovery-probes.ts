@@ -6,6 +6,7 @@ import {
   readStoredNodeIds,
   type ServerStartup,
 } from '../../core/docker/servers/read-startup';
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
@@ -312,9 +313,6 @@ export interface PortProbeTools {
 
 const MAX_PROBED_PORTS = 24;
 
-/** The offset from a cluster node's port to its cluster bus port. */
-const BUS_PORT_OFFSET = 10_000;
-
 const VERDICT_DESCRIPTIONS: Readonly<Record<PortProbeVerdict, string>> = {
   server: 'a Redis or Valkey server',
   sealed: 'it requires TLS and rejected the connection',
@@ -420,7 +418,7 @@ async function readContainerClientPorts({
 }: PortProbeTools): Promise<readonly number[]> {
   try {
     const ports = await readListeningPorts(engine, container.id, sharesNetwork === true);
-    return ports.filter((port) => !ports.includes(port - BUS_PORT_OFFSET));
+    return ports.filter((port) => !ports.includes(port - CLUSTER_BUS_PORT_OFFSET));
   } catch (error) {
     log.debug(`the ports of ${container.name} could not be read: ${errorMessage(error)}`);
     return [];

@@ -1,6 +1,7 @@
 // The links between nodes, and what each end is configured to do.
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import type { LoginProblem } from '../../core/model/observed/evidence/auth-rules';
 import type { SettingName } from '../../core/model/observed/evidence/settings';
 import { isPodHost } from '../../core/model/observed/pod-facts';
@@ -55,8 +56,6 @@ export interface LinkMismatch {
   readonly evidence: readonly EvidenceLine[];
   readonly remedy: RepairOrAdvice;
 }
-
-export const CLUSTER_BUS_PORT_OFFSET = 10_000;
 
 /** Undefined if it is unknown, empty or 0. */
 export function settingValueOf({ evidence }: NodeSnapshot, name: SettingName): string | undefined {

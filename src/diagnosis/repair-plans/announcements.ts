@@ -1,10 +1,10 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { peersById } from '../../core/model/cluster-facts';
+import { CLUSTER_BUS_PORT_OFFSET, peersById } from '../../core/model/cluster-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { usesTls } from '../../core/model/topology';
 import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
-import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
+import { settingValueOf } from '../links/link-ends';
 import { type AddressedClusterMember, findWrongAnnouncement, sortedClusterMembersIn } from './cluster';
 import { clusterMeetStep, overwritesOfContestedSlots } from './meet';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';

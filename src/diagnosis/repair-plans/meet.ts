@@ -1,12 +1,12 @@
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import { peersById } from '../../core/model/cluster-facts';
+import { CLUSTER_BUS_PORT_OFFSET, peersById } from '../../core/model/cluster-facts';
 import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly } from '../../core/model/sources';
 import { text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
 import type { RedisCommand } from '../../topologies/nodes/commands';
-import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
+import { settingValueOf } from '../links/link-ends';
 import { type AddressedClusterMember, sortedClusterMembersIn } from './cluster';
 import { manualStartOrUnpauseSteps } from './manual-steps';
 import {

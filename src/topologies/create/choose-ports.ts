@@ -1,19 +1,22 @@
-import type { Engine } from '../../core/docker/engine';
+import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
 import { isHostPortFree, listTakenPorts } from '../../core/docker/networks/ports';
 import { networkHolderPortsOf, requireNetworkHolder } from '../../core/docker/networks/shared-network';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import { type NetworkHolderPorts, SPARE_PORT_COUNTS } from '../../core/model/config/shared-network';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { dataNodeCount, type Spec, type TopologyShape } from '../../core/model/spec';
+import { dataNodeCount, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
 import type { AddressAllocation } from './address-allocation';
 import type { PlannedNode } from './plan-topology';
 
-/** The highest port a server can use. A cluster node also listens on its port + 10000. */
-export const highestUsablePort = (shape: TopologyShape): number => (shape === 'cluster' ? 55_535 : 65_535);
+/** A cluster node also listens on its bus port. */
+export interface PortUse {
+  readonly isClusterNode?: boolean;
+}
 
 /**
  * Moves a spec's first ports up to where all ports are free, on the engine and on this host.
@@ -21,12 +24,11 @@ export const highestUsablePort = (shape: TopologyShape): number => (shape === 'c
  */
 export async function withFreePortRanges(engine: Engine, spec: Spec): Promise<Spec> {
   const usedPorts = await listTakenPorts(engine);
-  const highest = highestUsablePort(spec.shape);
   const firstPort = await findFreePortRangeStart(
     engine,
     spec.firstPort,
     dataNodeCount(spec),
-    highest,
+    { isClusterNode: spec.shape === 'cluster' },
     usedPorts,
   );
   if (spec.shape !== 'sentinel') return { ...spec, firstPort };
@@ -41,7 +43,7 @@ export async function withFreePortRanges(engine: Engine, spec: Spec): Promise<Sp
       engine,
       spec.firstSentinelPort,
       spec.sentinels,
-      65_535,
+      {},
       usedWithDataPorts,
     ),
   };
@@ -49,7 +51,6 @@ export async function withFreePortRanges(engine: Engine, spec: Spec): Promise<Sp
 
 /**
  * Finds `count` consecutive ports, starting at `from`, that are free on the engine and on this host.
- * @param highest the last port that may be used
  * @param knownUsedPorts the ports that are in use, if the caller has asked the engine already
  * @returns the first port of the range
  * @throws Failure when there is no such range
@@ -58,14 +59,19 @@ export async function findFreePortRangeStart(
   engine: Engine,
   from: number,
   count: number,
-  highest: number,
+  { isClusterNode = false }: PortUse = {},
   knownUsedPorts?: ReadonlySet<number>,
 ): Promise<number> {
   const usedPorts = knownUsedPorts ?? (await listTakenPorts(engine));
+  const highest = 65_535 - (isClusterNode ? CLUSTER_BUS_PORT_OFFSET : 0);
+  const isTaken = async (port: number): Promise<boolean> =>
+    usedPorts.has(port) || (engine.isLocal && !(await isHostPortFree(port)));
+  // Bus ports are not published, but the containers of the built-in engine share the host's network.
+  const isBusPortTaken = async (port: number): Promise<boolean> =>
+    isClusterNode && (await isTaken(port + CLUSTER_BUS_PORT_OFFSET)) && isBuiltInEngine(engine);
   let rangeStart = from;
   for (let port = from; port <= highest; port++) {
-    const isInUse = usedPorts.has(port) || (engine.isLocal && !(await isHostPortFree(port)));
-    if (isInUse) rangeStart = port + 1;
+    if ((await isTaken(port)) || (await isBusPortTaken(port))) rangeStart = port + 1;
     else if (port - rangeStart + 1 >= count) return rangeStart;
   }
   throw new Failure(
@@ -79,18 +85,17 @@ export async function findFreePortRangeStart(
 
 /**
  * Finds, for each port, the next one from itself upward that is free on the engine and on this host.
- * @param highest the last port that may be used
  * @throws Failure when there are too few
  */
 export async function findFreePorts(
   engine: Engine,
   ports: readonly number[],
-  highest: number,
+  use: PortUse,
 ): Promise<ReadonlyMap<number, number>> {
   const usedPorts = await listTakenPorts(engine);
   const freePortByRequested = new Map<number, number>();
   for (const port of [...ports].sort((a, b) => a - b)) {
-    const freePort = await findFreePortRangeStart(engine, port, 1, highest, usedPorts);
+    const freePort = await findFreePortRangeStart(engine, port, 1, use, usedPorts);
     usedPorts.add(freePort);
     freePortByRequested.set(port, freePort);
   }
@@ -108,7 +113,7 @@ export async function chooseSharedNetworkPorts(
       .filter(({ role }) => (role === 'sentinel') === (kind === 'sentinels'))
       .map(({ port }) => port);
     for (let i = 0; i < SPARE_PORT_COUNTS[kind] && ports.length > 0; i++) {
-      const port = await findFreePortRangeStart(engine, Math.max(...ports), 1, 65_535, usedPorts);
+      const port = await findFreePortRangeStart(engine, Math.max(...ports), 1, {}, usedPorts);
       usedPorts.add(port);
       ports.push(port);
     }

@@ -9,7 +9,7 @@ import { text } from '../../core/model/text';
 import { requireContainer, topologyStructure } from '../../core/model/topology';
 import { findFreeName } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { findFreePorts, highestUsablePort } from '../create/choose-ports';
+import { findFreePorts } from '../create/choose-ports';
 import type { TopologyOperationScope } from '../nodes/operation-scope';
 import { readSpecIfNeverUsed } from '../rebuild/interrupted-creation';
 import { readImageStartOptions, readServerVersion } from '../servers/inspect-image';
@@ -83,7 +83,9 @@ export async function readExportBlueprint(
     spec,
     // Compose prefixes everything it creates with the project's name, but a script's containers would clash with these.
     name: format === 'script' ? findFreeName(toDockerName(topology.name), namesInUse(monitor)) : undefined,
-    publishedPortMap: await findFreePorts(engine, publishedPorts, highestUsablePort(topology.shape)),
+    publishedPortMap: await findFreePorts(engine, publishedPorts, {
+      isClusterNode: topology.shape === 'cluster',
+    }),
     serverVersion: await readServerVersion(engine, image, signal),
     bundledModules: modules,
     entryPoint: exportedEntryPoint,

@@ -3,6 +3,7 @@ import { readContainerFile } from '../../core/docker/files/files';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
 import { editContainerFile } from '../../core/docker/servers/start-server';
 import { createSubnetAddressLookup, isInSubnet } from '../../core/model/addresses/subnets';
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import { NODES_CONF_PATH, nodeConfigFilePath } from './orphaned-nodes';
 
 /** A node, with or without a container of its own. */
@@ -126,8 +127,6 @@ const CONFIG_ADDRESS_PATTERN =
 /** A line of nodes.conf. With TLS, only the bus port is in the same place in every version. */
 const NODES_CONF_ADDRESS_PATTERN = /^([0-9a-f]{40} )(\d+\.\d+\.\d+\.\d+)(?=:\d+@(\d+))/gm;
 
-const BUS_PORT_OFFSET = 10_000;
-
 interface AddressMention {
   readonly address: string;
   readonly port: number;
@@ -161,5 +160,5 @@ export function replaceAddressesInConfig(
       : prefix + (addressFor({ address, port: Number(port) - portOffset }) ?? address);
   return content
     .replace(CONFIG_ADDRESS_PATTERN, replacer(0))
-    .replace(NODES_CONF_ADDRESS_PATTERN, replacer(BUS_PORT_OFFSET));
+    .replace(NODES_CONF_ADDRESS_PATTERN, replacer(CLUSTER_BUS_PORT_OFFSET));
 }

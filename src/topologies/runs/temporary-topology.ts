@@ -301,7 +301,7 @@ async function createOnFreePorts(
 
 /** A random free port that none of the data nodes has. */
 async function findPortOutsideSpec(app: Application, spec: Spec): Promise<number> {
-  const port = await findFreePortRangeStart(await app.monitor.connect(), randomDataPort(), 1, 65_535);
+  const port = await findFreePortRangeStart(await app.monitor.connect(), randomDataPort(), 1);
   return port >= spec.firstPort && port < spec.firstPort + dataNodeCount(spec)
     ? findPortOutsideSpec(app, spec)
     : port;

@@ -7,7 +7,7 @@ import { sharesNetworkNamespace } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import type { AddressAllocation } from '../create/address-allocation';
-import { allocateSparePorts, findFreePortRangeStart, highestUsablePort } from '../create/choose-ports';
+import { allocateSparePorts, findFreePortRangeStart } from '../create/choose-ports';
 import { type NodeAdditionRequest, requestedNodeCount, whyCannotAddNodes } from './plan-addition';
 
 /** First sentinel port for a topology without sentinels. */
@@ -30,7 +30,9 @@ export async function allocateNewNodeAddresses(
   // The numbering continues after the ports of the same kind of node.
   const firstCandidatePort = sameKindPorts.length > 0 ? Math.max(...sameKindPorts) + 1 : FIRST_SENTINEL_PORT;
   const [firstPort, addresses] = await Promise.all([
-    findFreePortRangeStart(engine, firstCandidatePort, count, highestUsablePort(topology.shape)),
+    findFreePortRangeStart(engine, firstCandidatePort, count, {
+      isClusterNode: topology.shape === 'cluster',
+    }),
     findFreeAddresses(engine, topology, count),
   ]);
   const ports = Array.from({ length: count }, (_, i) => firstPort + i);

@@ -1,10 +1,9 @@
 import {
   additionCapabilities,
-  areAllNodesStopped,
-  containerCapabilities,
   discoveredCapabilities,
   topologyCapabilities,
 } from '../src/core/model/capabilities';
+import { areAllNodesStopped, containerCapabilities } from '../src/core/model/container-capabilities';
 import { needsRepair } from '../src/core/model/health/topology-health';
 import { awaitsManualSetup } from '../src/core/model/manual-mode';
 import { repairableFindings } from '../src/core/model/rules/rule';

@@ -1,6 +1,6 @@
 import type { Application } from '../core/application';
-import { areAllNodesStopped } from '../core/model/capabilities';
 import { assertActionPossible } from '../core/model/conditions';
+import { areAllNodesStopped } from '../core/model/container-capabilities';
 import type { OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../core/model/sources';

@@ -1,4 +1,4 @@
-import { areAllNodesStopped } from '../../src/core/model/capabilities';
+import { areAllNodesStopped } from '../../src/core/model/container-capabilities';
 import { reportsMasterDown } from '../../src/core/model/health/outage';
 import { observedPartitionOf } from '../../src/core/model/health/sides';
 import { hidesFindings } from '../../src/core/model/manual-mode';

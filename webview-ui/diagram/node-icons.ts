@@ -1,4 +1,4 @@
-import { areAllNodesStopped } from '../../src/core/model/capabilities';
+import { areAllNodesStopped } from '../../src/core/model/container-capabilities';
 import { healthIfContainerNotRunning } from '../../src/core/model/health/node-health';
 import { peerReportOn } from '../../src/core/model/poll-results/peer-reports';
 import { whyServerRejectsClients } from '../../src/core/model/poll-results/refusals';

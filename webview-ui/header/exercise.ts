@@ -1,4 +1,4 @@
-import { areAllNodesStopped } from '../../src/core/model/capabilities';
+import { areAllNodesStopped } from '../../src/core/model/container-capabilities';
 import { seriousFindings } from '../../src/core/model/health/topology-health';
 import { text } from '../../src/core/model/text';
 import { exercisePlanOf, planTextWithNodeNames } from '../../src/learn/exercises/plan-of';

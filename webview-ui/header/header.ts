@@ -1,4 +1,4 @@
-import { areAllNodesStopped } from '../../src/core/model/capabilities';
+import { areAllNodesStopped } from '../../src/core/model/container-capabilities';
 import { formatBytes } from '../../src/core/model/format';
 import { isTopologyBeingRemoved } from '../../src/core/model/health/explained';
 import { failoversInProgress } from '../../src/core/model/health/failover-progress';

@@ -7,12 +7,6 @@ import { isReadOnly } from './sources';
 import type { TopologyShape } from './spec';
 import { observedRole, refusesOurPassword, usesTls } from './topology';
 
-export {
-  areAllNodesStopped,
-  type ContainerCapability,
-  containerCapabilities,
-} from './container-capabilities';
-
 /** The nodes that starting a whole topology starts: those that are stopped, and those that have to be rebuilt. */
 export const startableNodes = ({ nodes, missingParts: missing }: TopologySnapshot): NodeSnapshot[] => [
   ...nodes.filter(

@@ -2,7 +2,7 @@ import type { Engine } from '../docker/engine';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import { parseOperationAnnouncement } from '../locks/announcement';
 import { LeaseWatcher } from '../locks/lease-watch';
-import { areAllNodesStopped } from '../model/capabilities';
+import { areAllNodesStopped } from '../model/container-capabilities';
 import { debugOnError, errorMessage } from '../model/failure';
 import { CoalescingQueue } from './coalescing-queue';
 import type { MonitorContext } from './monitor-context';

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import type { ServerAddress } from '../../core/model/addresses/server-url';
-import { areAllNodesStopped } from '../../core/model/capabilities';
 import { formatHostPort } from '../../core/model/connection-info';
+import { areAllNodesStopped } from '../../core/model/container-capabilities';
 import { errorMessage } from '../../core/model/failure';
 import { awaitsManualSetup } from '../../core/model/manual-mode';
 import type { ClientAccess, ConnectionOutcome } from '../../core/model/observed/client-access';

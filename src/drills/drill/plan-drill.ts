@@ -1,5 +1,5 @@
-import { containerCapabilities } from '../../core/model/capabilities';
 import { claimedSlotsOf } from '../../core/model/cluster-facts';
+import { containerCapabilities } from '../../core/model/container-capabilities';
 import { formatDuration, formatExactDuration } from '../../core/model/format';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';

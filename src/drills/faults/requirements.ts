@@ -1,5 +1,5 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { containerCapabilities } from '../../core/model/capabilities';
+import { containerCapabilities } from '../../core/model/container-capabilities';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';

@@ -1,10 +1,10 @@
-import { containerCapabilities } from '../../core/model/capabilities';
 import {
   claimedSlotsOf,
   clusterPeersOf,
   hasMetClusterPeer,
   myselfEntryOf,
 } from '../../core/model/cluster-facts';
+import { containerCapabilities } from '../../core/model/container-capabilities';
 import { isBeingDemotedBySentinels } from '../../core/model/health/node-health';
 import {
   countSlots,

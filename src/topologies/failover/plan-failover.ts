@@ -1,5 +1,5 @@
-import { areAllNodesStopped } from '../../core/model/capabilities';
 import { clusterViewOf } from '../../core/model/cluster-facts';
+import { areAllNodesStopped } from '../../core/model/container-capabilities';
 import {
   hasAllWritesOf,
   haveComparableOffsets,

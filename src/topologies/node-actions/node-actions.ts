@@ -1,6 +1,6 @@
 import type { ContainerAction } from '../../core/activity/activity-event';
 import type { Application } from '../../core/application';
-import type { ContainerCapability } from '../../core/model/capabilities';
+import type { ContainerCapability } from '../../core/model/container-capabilities';
 import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
 import { nodeRestartEffects, nodeStartEffects, topologyStopEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';

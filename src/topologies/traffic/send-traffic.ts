@@ -1,4 +1,4 @@
-import { areAllNodesStopped } from '../../core/model/capabilities';
+import { areAllNodesStopped } from '../../core/model/container-capabilities';
 import { errorMessage } from '../../core/model/failure';
 import {
   type SampleTrafficOptions,

@@ -1,5 +1,6 @@
 import { listBackups } from '../../core/docker/volumes/volumes';
-import { containerCapabilities, startableNodes } from '../../core/model/capabilities';
+import { startableNodes } from '../../core/model/capabilities';
+import { containerCapabilities } from '../../core/model/container-capabilities';
 import { Failure, warnOnError } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';

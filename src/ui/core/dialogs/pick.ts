@@ -1,10 +1,6 @@
 import { type QuickPickItem, QuickPickItemKind } from 'vscode';
-import {
-  type ContainerCapability,
-  containerCapabilities,
-  type DiscoveredCapability,
-  discoveredCapabilities,
-} from '../../../core/model/capabilities';
+import { type DiscoveredCapability, discoveredCapabilities } from '../../../core/model/capabilities';
+import { type ContainerCapability, containerCapabilities } from '../../../core/model/container-capabilities';
 import { Cancelled, Failure, requireTopologyExists } from '../../../core/model/failure';
 import { describeNode, describeShapeAndRoleCounts } from '../../../core/model/health/describe';
 import { topologyHealth } from '../../../core/model/health/topology-health';

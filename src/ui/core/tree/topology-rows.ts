@@ -1,10 +1,6 @@
-import {
-  areAllNodesStopped,
-  type DisplayRole,
-  discoveredCapabilities,
-  nodeCapabilities,
-} from '../../../core/model/capabilities';
+import { type DisplayRole, discoveredCapabilities, nodeCapabilities } from '../../../core/model/capabilities';
 import { claimedSlotsOf } from '../../../core/model/cluster-facts';
+import { areAllNodesStopped } from '../../../core/model/container-capabilities';
 import { shortId } from '../../../core/model/format';
 import {
   describeNode,

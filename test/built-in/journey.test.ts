@@ -26,7 +26,7 @@ journey(
       .filter({ hasText: 'There are no Redis or Valkey topologies on this Docker engine yet' })
       .waitFor();
     await picture('2-started');
-    await workbench.runCommand('Redis Topologies: Remove Built-in Engine…');
+    await workbench.chooseFromViewMenu('Remove Built-in Engine…');
     await workbench.answerDialog('Remove the built-in engine?', 'Remove');
     await welcome.filter({ hasText: 'Or work without Docker' }).waitFor();
   },
@@ -39,7 +39,7 @@ journey(
   async ({ workbench }) => {
     const welcome = workbench.page.locator('.part.sidebar .welcome-view-content');
     await welcome.filter({ hasText: 'There are no Redis or Valkey topologies' }).waitFor();
-    await workbench.runCommand('Redis Topologies: Remove Built-in Engine…');
+    await workbench.chooseFromViewMenu('Remove Built-in Engine…');
     await workbench.answerDialog('Remove the built-in engine?', 'Remove');
     await welcome.filter({ hasText: 'Or work without Docker' }).waitFor();
   },

@@ -18,7 +18,10 @@ journey(
     await servers.replicaOf(master, ...lines, 'replica-announce-ip 127.0.0.2');
     const { quickInput, page } = workbench;
 
-    await workbench.runCommand('Redis Topologies: Add Servers by Address…');
+    // The palette has it once the extension knows that there is no topology.
+    const addServers = 'Redis Topologies: Add Servers by Address…';
+    await expect.poll(() => workbench.offersCommand(addServers), { timeout: 60_000 }).toBe(true);
+    await workbench.runCommand(addServers);
     await quickInput.step('Add Servers by Address');
     await quickInput.answer(master.address);
     await quickInput.step('requires a password');

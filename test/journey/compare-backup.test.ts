@@ -26,7 +26,7 @@ journey(
     await testbed.run(master, 'HSET', 'user:1', 'name', 'Ada', 'city', 'London');
     await seeRow(workbench, name, 'healthy');
     const kept = `${name} paid`;
-    await workbench.chooseFromMenu(rowOf(workbench, name), 'Data and Files', 'Back Up Data…');
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Data', 'Back Up Data…');
     await quickInput.message().filter({ hasText: 'Enter a name for the backup' }).waitFor();
     await quickInput.answer(kept);
     await workbench.notification(`Backed up as "${kept}"`).waitFor();
@@ -47,7 +47,7 @@ journey(
     await quickInput.accept();
     await workbench.dialog('Keys to add: 1; to replace: 1.').waitFor();
     await picture('2-confirm');
-    await workbench.answerDialog(`Restore keys of "${kept}"`, 'Restore');
+    await workbench.answerDialog(`Restore keys from "${kept}"`, 'Restore');
     await workbench.notification('1 added, 1 replaced').waitFor();
     await picture('3-restored');
     expect(await testbed.run(master, 'MGET', 'order:1', 'order:2', 'order:3', 'stock')).toEqual([
@@ -63,7 +63,7 @@ journey(
     await quickInput.row('Replace all data').waitFor();
     await picture('4-how');
     await quickInput.accept();
-    await quickInput.choose('All 2 keys that only the backup has');
+    await quickInput.choose('All 2 keys that are only in the backup');
     await quickInput.widget.getByText('1 Selected').waitFor();
     await quickInput.accept();
     await workbench.notification('2 added, 0 replaced').waitFor();

@@ -57,7 +57,7 @@ journey(
     await workbench.runCommand('View: Toggle Terminal');
     await workbench.clearNotifications();
 
-    await choose('Data and Files', 'Save Report or Export Topology as File…');
+    await choose('Save Report or Export Topology as File…');
     await quickInput.choose('Shell script');
     await eventually('the script is shown', 20_000, async () => {
       const script = await wholeDocument(workbench);
@@ -65,7 +65,7 @@ journey(
     });
     await picture('3-script');
 
-    await choose('Data and Files', 'Save Report or Export Topology as File…');
+    await choose('Save Report or Export Topology as File…');
     await quickInput.choose('Compose file');
     await quickInput.widget.getByText('Export Here').waitFor();
     await picture('4-folder');

@@ -39,7 +39,13 @@ journey(
     const dashboard = await Dashboard.shown(workbench, name);
     await dashboard.health('2 of 2 replicas in sync').waitFor();
     for (const node of (await testbed.look(name)).nodes) {
-      await dashboard.row(node.name, node.intendedRole === 'master' ? 'master' : 'in sync').click();
+      const card = dashboard.row(node.name, node.intendedRole === 'master' ? 'master' : 'in sync');
+      // While the console is open, the first click on another node only chooses it for the console.
+      await card.click();
+      const heading = dashboard.frame.locator('.side-panel .node-name', { hasText: node.name });
+      await card.locator('.console-mark').or(heading).first().waitFor();
+      await card.click();
+      await heading.waitFor();
       const details = dashboard.frame.locator('.side-panel').filter({ hasText: node.name });
       await details.filter({ hasText: `127.0.0.1:${node.container?.publishedPort}` }).waitFor();
       await details.filter({ hasText: `${node.container?.ip}:${node.port}` }).waitFor();

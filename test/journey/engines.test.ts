@@ -53,7 +53,7 @@ journey(
     await seeRow(workbench, orders.name, 'healthy');
     const { firstPort } = testbed.ports();
 
-    await workbench.runCommand('Redis Topologies: Show Another Engine…');
+    await workbench.chooseFromViewMenu('Show Another Engine…');
     await workbench.quickInput.row('beside').waitFor();
     await picture('1-choose');
     await workbench.quickInput.choose('beside');

@@ -28,7 +28,7 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await Promise.all([
     Promise.all([
       dashboard.health('No master is responding').waitFor(),
-      seeRow(workbench, name, 'has errors, No master is responding'),
+      seeRow(workbench, name, /has errors, (no master|failing over)$/),
       seeRow(workbench, old.name, 'stopped'),
     ]).then(() => picture('1-killed')),
     dashboard.frame.getByText(noticed).or(recorded).first().waitFor(),

@@ -105,7 +105,7 @@ journey(
       await seeRow(workbench, hand.name('locked'), 'healthy');
       await workbench.chooseFromMenu(rowOf(workbench, hand.name('locked')), 'Change', 'Ignore Container');
       await rowOf(workbench, hand.name('locked')).first().waitFor({ state: 'detached' });
-      await workbench.runCommand('Redis Topologies: Show Ignored Containers…');
+      await workbench.chooseFromViewMenu('Show Ignored Containers…');
       await workbench.page.locator('.quick-input-widget:visible .quick-input-list-row').first().waitFor();
       await picture('4-ignored');
       await workbench.page.locator('.quick-input-widget:visible .quick-input-list-row').first().click();

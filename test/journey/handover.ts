@@ -45,8 +45,9 @@ export class Handover {
     const { workbench, testbed } = this.#me;
     const [from, to] = [this.#from.name, this.#to.name];
     const result = new RegExp(
-      `${to} is now master; writes paused for \\d+(\\.\\d+)? m?s, nothing was lost\\.`,
+      `${to} is now master; writes paused for \\d+(\\.\\d+)? m?s, and nothing was lost\\.`,
     );
+    await workbench.dismissResult(result);
     await dashboard.happened(result).first().waitFor();
     await seeRow(workbench, to, /healthy, master/);
     await rowOf(workbench, from, `replica of ${to}`).waitFor();
@@ -72,7 +73,6 @@ export class Handover {
       return role[0] === 'master' || `${to} says it is ${String(role[0])}`;
     });
     await entry.click();
-    await workbench.clearNotifications();
     await seeRow(workbench, this.#topology.name, 'healthy');
   }
 }

@@ -32,7 +32,7 @@ journey(
     await seeRow(workbench, replica, 'healthy, replica of');
     await dashboard.row(replica, 'in sync').waitFor();
 
-    await workbench.chooseFromMenu(row, 'More', 'Pause Node');
+    await workbench.chooseFromMenu(row, 'Pause Node');
     await seeRow(workbench, replica, 'needs attention, paused');
     await dashboard.row(replica, 'paused').waitFor();
     await picture('2-paused');

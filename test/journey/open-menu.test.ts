@@ -7,6 +7,7 @@ import type { Spec, TopologyShape } from '../../src/core/model/spec';
 import { requireContainer, topologyStructure } from '../../src/core/model/topology';
 import { quickFailover } from '../fixtures/fixture';
 import { type JourneyContext, journey } from './journey';
+import { clipboard } from './text';
 import { rowOf, seeRow } from './tree';
 
 const SPECS: Record<TopologyShape, Partial<Spec>> = {
@@ -15,7 +16,7 @@ const SPECS: Record<TopologyShape, Partial<Spec>> = {
   cluster: { replicasPerMaster: 1, nodeTimeoutMs: 3000 },
 };
 
-/** The ids with which the extension has received the command so far. */
+/** The ids with which the extension has received the command so far; empty where VS Code passed no row. */
 const received = (): string[] =>
   [
     ...readFileSync(process.env[LOG_FILE_VARIABLE] ?? '', 'utf8').matchAll(
@@ -25,7 +26,7 @@ const received = (): string[] =>
 
 /**
  * Chooses the item at the worst moment, which a mouse would rarely hit: when the window has been told of a change, and
- * asks the extension host for the first level of rows. That request is slow, so the next level comes after the click.
+ * asks the extension host for a topology's rows. That request is slow, so it arrives together with the click.
  */
 const chooseAtNextRedraw = (item: Locator): Promise<void> =>
   item.evaluate((element) => {
@@ -48,36 +49,38 @@ async function clickThroughTakeovers(
   shape: TopologyShape,
   clicks: number,
 ): Promise<void> {
-  const { name, nodes } = await testbed.make(shape, SPECS[shape]);
+  const { name } = await testbed.make(shape, SPECS[shape]);
   const [shard] = topologyStructure(await testbed.look(name)).shards;
   let [master, replica] = [shard?.master, shard?.replicas[0]];
   const before = received().length;
-  const clicked: (string | undefined)[] = [];
-  // Rows can move between aiming and pressing the button, so the page tells which one was hit.
-  const hit = await workbench.page.evaluateHandle(() => {
-    const last = { says: '' };
-    const note = ({ target }: Event) => {
-      last.says = (target as Element).closest('[role=treeitem]')?.getAttribute('aria-label') ?? '';
-    };
-    window.addEventListener('contextmenu', note, true);
-    return last;
-  });
+  const { page, quickInput } = workbench;
+  const clicked: { readonly when: 'during' | 'after'; readonly hasAsked: boolean }[] = [];
 
-  /** A click is never repeated. */
+  /** A click is never repeated. It reaches its node, or asks for it if VS Code was loading the row just then. */
   async function click(node: NodeSnapshot, when: 'during' | 'after', change: () => Promise<unknown>) {
+    await page.evaluate(() => navigator.clipboard.writeText('nothing'));
     const label = await workbench.openMenuAt(rowOf(workbench, node.name), ['More', 'Copy Node Address']);
     const item = workbench.menuItem(label);
     if (when === 'during') {
       // A menu ignores clicks in its first 100 ms.
-      await workbench.page.waitForTimeout(150);
+      await page.waitForTimeout(150);
       await chooseAtNextRedraw(item);
     }
     await change();
     if (when === 'after') await workbench.chooseInOpenMenu(label);
     await item.waitFor({ state: 'hidden' });
-    const { says } = await hit.jsonValue();
-    clicked.push(nodes.find((one) => says.startsWith(`${one.name}, `))?.id);
-    await expect.poll(() => received().length - before, { timeout: 60_000 }).toBe(clicked.length);
+    await expect.poll(() => received().length - before, { timeout: 60_000 }).toBe(clicked.length + 1);
+    const id = received().at(-1);
+    expect([node.id, '']).toContain(id);
+    const hasAsked = id === '';
+    if (hasAsked) {
+      await quickInput.fill(node.name);
+      // Other rows name the node too, as their master.
+      await quickInput.widget.locator('.label-name', { hasText: new RegExp(`^${node.name}$`) }).click();
+      await quickInput.closed();
+    }
+    await expect.poll(() => clipboard(workbench), { timeout: 30_000 }).toMatch(new RegExp(`:${node.port}$`));
+    clicked.push({ when, hasAsked });
   }
 
   // Each menu opens while the rows stand still, and stays open across the change.
@@ -93,7 +96,7 @@ async function clickThroughTakeovers(
     await click(heir, early, async () => {
       await testbed.order(old, 'kill');
       await seeRow(workbench, old.name, 'stopped');
-      await (isManual ? workbench.treeRow(/^No master is responding/).waitFor() : tookOver());
+      await (isManual ? seeRow(workbench, heir.name, 'no master') : tookOver());
     });
     if (isManual) await click(heir, late, () => testbed.run(heir, 'REPLICAOF', 'NO', 'ONE').then(tookOver));
     await click(old, early, async () => {
@@ -106,10 +109,13 @@ async function clickThroughTakeovers(
     }
     [master, replica] = [heir, old];
   }
-  expect(received().slice(before)).toEqual(clicked);
+  expect(received()).toHaveLength(before + clicked.length);
+  // These meet a redraw only by chance, such as that for a finding.
+  const afterChange = clicked.filter(({ when }) => when === 'after');
+  expect(afterChange.filter(({ hasAsked }) => hasAsked).length).toBeLessThanOrEqual(afterChange.length / 2);
 }
 
-journey('a command runs on its row although the tree changes under the menu', 'open-menu', (me) =>
+journey('a command reaches its node although the tree changes under the menu', 'open-menu', (me) =>
   clickThroughTakeovers(me, 'replication', 4),
 );
 

@@ -14,20 +14,25 @@ journey(
     const [master, replica] = nodes.map((node) => node.name);
     if (!master || !replica) throw new Error('no two nodes');
     await openSentinels(workbench, name);
-    const fold = rowOf(workbench, master);
-    await fold.click();
-    await workbench.page.keyboard.press('ArrowLeft');
-    await rowOf(workbench, replica).waitFor({ state: 'detached' });
-    expect(await fold.getAttribute('aria-selected')).toBe('true');
+    await rowOf(workbench, master).click();
+    await Dashboard.shown(workbench, name);
 
     await workbench.chooseFromMenu(await rowBeneath(workbench, name, /^sentinel-2, healthy/), 'Stop Node');
     await seeRow(workbench, name, 'needs attention');
-    expect(await fold.getAttribute('aria-expanded')).toBe('false');
-    await workbench.chooseFromMenu(await rowBeneath(workbench, name, /^sentinel-2, stopped/), 'Start Node');
-    await seeRow(workbench, name, 'healthy');
-    expect(await fold.getAttribute('aria-expanded')).toBe('false');
+    await rowBeneath(workbench, name, /^sentinel-2, stopped/);
+    expect(await rowOf(workbench, master).getAttribute('aria-selected')).toBe('true');
+
+    const fold = await rowBeneath(workbench, name, /^sentinels, 2 of 3 agree/);
     await fold.click();
-    await workbench.page.keyboard.press('ArrowRight');
+    await fold.and(workbench.page.locator('[aria-expanded=false]')).waitFor();
+    await workbench.runCommand('Redis Topologies: Start Node');
+    // The nodes of the selected topology come first.
+    await workbench.quickInput.choose(/^sentinel-2/);
+    await seeRow(workbench, name, 'healthy');
+    const folded = await rowBeneath(workbench, name, /^sentinels, 3 of 3 agree/);
+    expect(await folded.getAttribute('aria-expanded')).toBe('false');
+    expect(await folded.getAttribute('aria-selected')).toBe('true');
+    await rowOf(workbench, master).click();
 
     const before = await Dashboard.open(workbench, name);
     await before.health('3 of 3 sentinels agree').waitFor();
@@ -56,7 +61,7 @@ journey(
     await picture('1-reloaded');
     expect((await rowsOf(workbench, name)).length).toBeGreaterThanOrEqual(4);
 
-    // A replica that becomes master is expanded, and stays selected.
+    // A replica that becomes master keeps its place, and stays selected.
     const sentinel = nodes.find((node) => node.intendedRole === 'sentinel');
     if (!sentinel) throw new Error('no sentinel');
     await rowOf(workbench, replica).click();
@@ -65,6 +70,8 @@ journey(
     await expect
       .poll(() => rowOf(workbench, replica).getAttribute('aria-selected'), { timeout: 10_000 })
       .toBe('true');
+    const [, first, second] = (await rowsOf(workbench, name)).map((row) => row.split(', ')[0]);
+    expect([first, second]).toEqual([master, replica]);
     await picture('2-promoted');
   },
 );

@@ -32,12 +32,8 @@ journey(
     await dashboard.button('Failover…').click();
     await workbench.answerDialog(`Fail over from ${master.name} to ${replica.name}?`, 'Fail Over');
     await dashboard.happened(`${replica.name} is now master`).waitFor();
-    await workbench.clearNotifications();
-    await workbench.chooseFromMenu(
-      rowOf(workbench, name),
-      'Data and Files',
-      'Save Report or Export Topology as File…',
-    );
+    await workbench.dismissResult(`${replica.name} is now master`);
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Save Report or Export Topology as File…');
     await quickInput.row('Diagnostics').waitFor();
     await workbench.screenshot('journey/report-choices');
     await quickInput.choose('A Markdown file');

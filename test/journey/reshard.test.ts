@@ -54,17 +54,19 @@ journey('reshard with pause, continue and cancel; rebalance; drain', 'reshard', 
     .happened(/Canceled after moving [\d,]+ slots? with [\d,]+ keys?; no slot is left open\./)
     .waitFor();
   await picture('4-cancelled');
+  await workbench.clearNotifications();
   await assertWhole(me, name, total);
   const shares = await sharesOf(me, name);
   expect(shares[2]).toBeGreaterThan(5461);
   expect(shares[2]).toBeLessThan(5461 + 6000);
 
-  await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Slots', 'Rebalance…');
+  await workbench.chooseFromMenu(rowOf(workbench, name), 'Rebalance…');
   await form.locator('#move-threshold input').fill('0');
   await form.getByText(/^[\d,]+ keys?$/).waitFor();
   await picture('5-rebalance');
   await start.click();
   await dashboard.happened(/Moved .* keys in/).waitFor({ timeout: MOVED_MS });
+  await workbench.dismissResult(/Moved .* keys in/);
   await assertWhole(me, name, total);
   expect([...(await sharesOf(me, name))].sort()).toEqual([5461, 5461, 5462]);
 
@@ -104,15 +106,16 @@ journey(
       await workbench.answerDialog('Move these slots back?', 'Move Back');
     };
     await dashboard.happened(/Moved 100 slots/).waitFor({ timeout: MOVED_MS });
+    await workbench.dismissResult('Moved 100 slots');
     const [moved] = (await mastersOf(me, name)).map(claimedSlotsOf)[2] ?? [];
     if (!moved) throw new Error('no slots have moved');
     await moveBack();
     await expect.poll(() => dashboard.happened(/Moved 100 slots/).count(), { timeout: MOVED_MS }).toBe(2);
+    await workbench.dismissResult('Moved 100 slots');
     await assertWhole(me, name, total);
     expect((await mastersOf(me, name)).map(claimedSlotsOf)).toEqual(before);
     await picture('0-moved-back');
     expect(await dashboard.happened(/slots/).count(), 'one entry for each migration').toBe(2);
-    expect(await workbench.notification('Moved 100 slots').count()).toBe(0);
 
     // Keys that take far more than the room that the last master has.
     const key = findKeyInSlots('large', [moved[0], moved[0]]);

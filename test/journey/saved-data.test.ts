@@ -18,7 +18,7 @@ journey(
       workbench.chooseFromMenu(rowOf(workbench, name), ...path);
     const kept = `${name} paid`;
 
-    await choose('Data and Files', 'Back Up Data…');
+    await choose('Data', 'Back Up Data…');
     await quickInput.message().filter({ hasText: 'Enter a name for the backup' }).waitFor();
     await picture('1-name');
     await quickInput.answer(kept);
@@ -31,7 +31,7 @@ journey(
 
     await testbed.run(master, 'FLUSHALL');
     await testbed.run(master, 'SET', 'something', 'else');
-    await choose('Data and Files', 'Restore Backup…');
+    await choose('Data', 'Restore Backup…');
     await quickInput.row(kept).waitFor();
     await picture('3-which');
     await quickInput.choose(kept);
@@ -48,7 +48,7 @@ journey(
     await quickInput.widget.getByText('Export Here').click();
     await workbench.notification(`Exported "${kept}"`).waitFor();
     await testbed.run(master, 'FLUSHALL');
-    await choose('Data and Files', 'Import RDB Files…');
+    await choose('Data', 'Import RDB Files…');
     await quickInput.row(`${name}-paid-backup`).click();
     await quickInput.row('dump.rdb').click();
     await workbench.dialog(`Replace the data of ${name}?`).waitFor();
@@ -59,7 +59,7 @@ journey(
     await workbench.clearNotifications();
 
     await testbed.run(master, 'CONFIG', 'SET', 'maxmemory', '100kb');
-    await choose('Data and Files', 'Restore Backup…');
+    await choose('Data', 'Restore Backup…');
     await quickInput.choose(kept);
     await quickInput.choose(`Replace all data of ${name}`);
     await workbench.answerDialog(`Replace the data of ${name}?`, 'Replace');
@@ -88,7 +88,7 @@ journey(
     await workbench.answerDialog(`Remove ${name}?`, 'Remove');
     await testbed.gone(name);
 
-    await workbench.runCommand('Redis Topologies: Delete Backups…');
+    await workbench.chooseFromViewMenu('Delete Backups…');
     await quickInput.row(kept).waitFor();
     await quickInput.choose(kept);
     await quickInput.choose(`${name} before`);

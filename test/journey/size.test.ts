@@ -29,19 +29,19 @@ journey(
     await workbench.quickInput.accept();
     await dashboard.happened(`Added to ${name}: `).waitFor();
     await dashboard.happened(/Moved [\d,]+ slots with .* in/).waitFor();
+    await workbench.dismissResult(`Added to ${name}: `);
     await dashboard.health('All 16384 slots are served by 4 masters').waitFor();
     await seeRow(workbench, name, /Cluster: 4 masters, 4 replicas, healthy/);
     await picture('4-grown');
 
     const gone = nodes.find((n) => n.intendedRole === 'master');
     if (!gone) throw new Error('no master');
-    await workbench.chooseFromMenu(dashboard.drawn(gone.name), 'More', 'Remove Node…');
+    await workbench.chooseFromMenu(dashboard.drawn(gone.name), 'Remove Node…');
     await workbench.quickInput.step(`Remove ${gone.name}`);
     await picture('5-ways');
     await workbench.quickInput.row('Drain it, and remove its replicas too').waitFor();
     await workbench.quickInput.escape();
-    await dashboard.button('Add').click();
-    await workbench.chooseInOpenMenu('Remove Shard…');
+    await workbench.chooseFromMenu(dashboard.button('More actions'), 'Change', 'Remove Shard…');
     await workbench.quickInput.choose(String(gone.port));
     const question = /Remove .*\?/;
     await workbench.dialog(question).waitFor();
@@ -49,10 +49,10 @@ journey(
     expect(await workbench.dialogDetails(question)).toContain('CLUSTER FORGET');
     await workbench.answerDialog(question, 'Remove');
     await dashboard.happened(`Removed from ${name}: `).waitFor();
+    await workbench.dismissResult(`Removed from ${name}: `);
     await seeRow(workbench, name, /Cluster: 3 masters, 3 replicas, healthy/);
     await dashboard.health('All 16384 slots are served by 3 masters').waitFor();
     await picture('7-removed');
-    expect(await workbench.notification(/Added to|Moved |Removed from/).allTextContents()).toEqual([]);
 
     const now = await testbed.look(name);
     const shares = now.nodes

@@ -16,7 +16,7 @@ journey(
   'swarm',
   async ({ workbench, picture }) => {
     const { quickInput } = workbench;
-    await workbench.runCommand('Redis Topologies: Use Docker Context…');
+    await workbench.chooseFromViewMenu('Use Docker Context…');
     await quickInput.row('Swarm of machine-1').waitFor();
     await workbench.page.locator('.quick-input-list .monaco-list-row.focused').waitFor();
     await picture('1-choose');

@@ -26,11 +26,7 @@ journey(
     const folder = editor.server.profile.workspaceDir;
     const file = join(folder, `${name}.redis-topology.json`);
 
-    await workbench.chooseFromMenu(
-      rowOf(workbench, name),
-      'Data and Files',
-      'Save Report or Export Topology as File…',
-    );
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Save Report or Export Topology as File…');
     await quickInput.choose('Topology file');
     await expect.poll(() => quickInput.input.inputValue(), { timeout: 30_000 }).toContain('.json');
     await quickInput.accept();

@@ -5,13 +5,13 @@ import { journey } from './journey';
 import { setTheme } from './theme';
 
 const STEPS = [
+  'Choose the course or the lab',
   'Create a topology',
   'Watch its nodes',
   'Break something',
   'Repair it',
   'Drill your program',
   'Check your Compose file',
-  'Build one by hand',
 ] as const;
 
 /** How wide the picture of the open step is drawn; the editor makes it anew with every step. */

@@ -47,7 +47,7 @@ journey('verify, stop all, start all and remove a topology', 'whole', async (me)
   const dialog = workbench.dialog(`Remove ${name}?`);
   await dialog.waitFor();
   await picture('3-remove');
-  expect(await dialog.textContent()).toContain('deleted, with the data');
+  expect(await dialog.textContent()).toContain('all their data will be deleted');
   const words = await workbench.dialogDetails(`Remove ${name}?`);
   for (const goes of ['Containers: 6', 'Volumes and their data: 6', `Network: ${name}`, 'cannot be undone'])
     expect(words).toContain(goes);

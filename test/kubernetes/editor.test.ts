@@ -18,7 +18,7 @@ journey(
     const ns = await Namespace.with(...withSidecars('cache'));
     await ns.healthy('--read-secrets');
     copyFileSync(ns.env.KUBECONFIG, env.KUBECONFIG ?? '');
-    await workbench.runCommand('Redis Topologies: Add from Kubernetes…');
+    await workbench.chooseFromViewMenu('Add from Kubernetes…');
     await quickInput.choose((await ns.kubectl('config', 'current-context')).trim());
     // The Role cannot list namespaces.
     await quickInput.widget.getByText('The name of the namespace').waitFor();

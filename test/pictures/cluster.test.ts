@@ -29,6 +29,7 @@ scene('a cluster: its dashboard, moving slots, and a repair', 'Light Modern', as
   await quickInput.choose(first.name);
   await workbench.answerDialog(`Fail over from ${first.name} to ${heir.name}?`, 'Fail Over');
   await dashboard.happened(`${heir.name} is now master`).waitFor();
+  await workbench.dismissResult(`${heir.name} is now master`);
   await sleep(50_000);
   await take('cluster-light');
 
@@ -42,7 +43,7 @@ scene('a cluster: its dashboard, moving slots, and a repair', 'Light Modern', as
 
   await setTheme(workbench, 'Dark Modern');
   await testbed.run(replica, 'CONFIG', 'SET', 'replica-read-only', 'no');
-  await workbench.chooseFromMenu(rowOf(workbench, second.name), 'More', 'Pause Node');
+  await workbench.chooseFromMenu(rowOf(workbench, second.name), 'Pause Node');
   await dashboard.openFindings();
   const finding = dashboard.frame.locator('.finding').first();
   await finding.waitFor();

@@ -96,9 +96,19 @@ export class Workbench {
     await this.chooseInOpenMenu(await this.openMenuAt(row, path));
   }
 
+  /** Chooses an item from the … menu in the title of the side bar's only view. */
+  async chooseFromViewMenu(label: string): Promise<void> {
+    const button = this.page.locator('.part.sidebar .title-actions .codicon-toolbar-more');
+    await this.openMenuWith(label, 'the view', async () => {
+      await button.click();
+      await this.menuItems().first().waitFor();
+    });
+    await this.chooseInOpenMenu(label);
+  }
+
   /** Opens a row's menu, and its submenus up to the last item of the path. @returns that item's label */
   async openMenuAt(row: Locator, [first, ...rest]: readonly [string, ...string[]]): Promise<string> {
-    await this.openMenuWith(row, this.menuItem(first), first);
+    await this.openMenuWith(first, String(row), () => this.openMenu(row));
     let label = first;
     for (const next of rest) {
       await this.clickUntil(label, this.menuItem(next), 'visible');
@@ -124,16 +134,16 @@ export class Workbench {
     return this.menuItems().filter({ hasText: new RegExp(`^\\s*${literally(label)}\\s*$`) });
   }
 
-  /** Rows may move just before the click, which then opens another row's menu. If the item is missing, tries again. */
-  private async openMenuWith(row: Locator, item: Locator, label: string): Promise<void> {
+  /** An open menu does not follow the state, which may be just about to allow the item. If it is missing, tries again. */
+  private async openMenuWith(label: string, owner: string, open: () => Promise<void>): Promise<void> {
     for (let tries = 0; tries < 4; tries++) {
-      await this.openMenu(row);
-      if (await item.isVisible()) return;
+      await open();
+      if (await this.menuItem(label).isVisible()) return;
       await this.page.keyboard.press('Escape');
       await this.menuItems().first().waitFor({ state: 'hidden' });
       await this.page.waitForTimeout(500);
     }
-    throw new Error(`the menu of ${row} has no ${label}`);
+    throw new Error(`the menu of ${owner} has no ${label}`);
   }
 
   /** The items of a row's context menu. Leaves the menu closed; `look` runs while it is open. */
@@ -192,6 +202,12 @@ export class Workbench {
     // VS Code returns the focus to a webview 50 ms later, by a message (webviewElement.ts, _doFocus). That would close
     // a palette that was opened in the meantime.
     await this.page.waitForTimeout(300);
+  }
+
+  /** Waits for the notification of a result, and clears it, because it covers the lower right of a dashboard. */
+  async dismissResult(text: string | RegExp): Promise<void> {
+    await this.notification(text).waitFor();
+    await this.clearNotifications();
   }
 
   /** The open modal dialog, by its text or a part of it. */

@@ -88,7 +88,7 @@ onServers('redis:8.8', (image) => {
     await writeUnseen(master, 100);
     for (const replica of replicas)
       await told(
-        RegExp(`${again(replica)}partial resynchronization, 10[01] KB \\| .* missed part of its backlog`),
+        RegExp(`${again(replica)}partial resynchronization, 10[01] KB \\| .* missed writes from its backlog`),
       );
 
     if (image.startsWith('valkey')) {

@@ -17,7 +17,9 @@ test('a cluster that redirects to an unresolvable name is healthy, but reported 
   });
   // Its ports are closed to other machines on purpose, which is no alarm and needs no cure.
   const { stdout } = await cli('status', name);
-  expect(stdout.split('\n').slice(0, 4)).toEqual([
+  expect(stdout.split('\n')[1]?.trim()).toBe('Clients can connect from here');
+  expect(stdout).not.toContain('cannot connect');
+  expect((await cli('status', name, '--verbose')).stdout.split('\n').slice(0, 4)).toEqual([
     expect.not.stringContaining('cannot connect'),
     expect.stringMatching(/on this machine: +can connect \(tried/),
     expect.stringMatching(/in a container: .*\(worked out\)/),

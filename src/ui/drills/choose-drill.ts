@@ -57,10 +57,8 @@ export async function askForDrillChoice(
         placeholder: startProblem
           ? t('Your program did not start using Redis. Select what to change')
           : t('Press Enter to start the drill, or select what to change'),
-        // Text that is typed by mistake must not empty the summary.
-        items: startDrillRow(context, currentChoice).then((startRow) =>
-          [startRow, ...rows].map((row) => ({ ...row, alwaysShow: true })),
-        ),
+        items: startDrillRow(context, currentChoice).then((row) => [row, ...rows]),
+        isSummary: true,
         isActive: (value) => value === startProblem?.suspectedField,
       });
       if (action === undefined) return undefined;

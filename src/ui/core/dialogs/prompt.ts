@@ -43,14 +43,14 @@ class Prompt {
     private readonly position?: { readonly step: number; readonly total: number },
   ) {}
 
-  pick<T>({ placeholder, items, isActive }: PickOptions<T>): Promise<T | undefined> {
+  pick<T>({ placeholder, items, isActive, isSummary = false }: PickOptions<T>): Promise<T | undefined> {
     const input = vscode.window.createQuickPick<PromptChoice<T>>();
     input.placeholder = placeholder;
     input.matchOnDescription = true;
     return this.#show(input, (accept, fail) => {
       const setItems = (choices: readonly PromptChoice<T>[]) => {
-        input.items = choices;
-        const active = choices.find((item) => isActive?.(item.value));
+        input.items = isSummary ? choices.map((item) => ({ ...item, alwaysShow: true })) : choices;
+        const active = input.items.find((item) => isActive?.(item.value));
         if (active) input.activeItems = [active];
         input.busy = false;
       };
@@ -59,7 +59,11 @@ class Prompt {
       else setItems(items);
       return input.onDidAccept(() => {
         const [chosen] = input.selectedItems;
-        if (chosen) accept(chosen.value);
+        if (!chosen) return;
+        const isStrayText = !chosen.label.toLowerCase().includes(input.value.trim().toLowerCase());
+        // Clearing the text shows the placeholder again, which says what Enter does.
+        if (isSummary && chosen === input.items[0] && isStrayText) input.value = '';
+        else accept(chosen.value);
       });
     });
   }
@@ -209,6 +213,11 @@ interface PickOptions<T> {
   readonly items: Promise<readonly PromptChoice<T>[]> | readonly PromptChoice<T>[];
   /** Selects the item that is initially active. */
   readonly isActive?: (value: T) => boolean;
+  /**
+   * Whether the first item carries out what the others describe. The box above them looks like a place for a name, so
+   * text that is typed there neither hides them, nor lets Enter take the first item unless its label has that text.
+   */
+  readonly isSummary?: boolean;
 }
 
 interface TextInputOptions {

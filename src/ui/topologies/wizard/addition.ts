@@ -11,7 +11,6 @@ import { NO_SLOTS_YET_REMARK } from '../../../topologies/scaling/plan-addition';
 import type { NodeAdditionInput } from '../../../topologies/scaling/scaling';
 import { type PromptChoice, type PromptStep, runPromptSteps } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
-import { alwaysShown } from './summary-items';
 
 /** A row of the summary. Each of its choices holds all answers as they would be afterwards. */
 interface AdditionSummaryField<Answers> {
@@ -130,13 +129,12 @@ async function confirmAdditionInSummary<Answers, Plan extends Confirmation>({
       const pendingPlan = propose(answers);
       const chosen = await prompt.pick<'add' | PromptStep<Answers>>({
         placeholder: t('Press Enter to add it, or select what to change'),
-        items: pendingPlan.then((plan) =>
-          alwaysShown<'add' | PromptStep<Answers>>([
-            confirmAdditionItem(plan),
-            ...fields(answers).map(fieldItem),
-            detailsItem<Answers>(plan),
-          ]),
-        ),
+        items: pendingPlan.then((plan) => [
+          confirmAdditionItem(plan),
+          ...fields(answers).map(fieldItem),
+          detailsItem<Answers>(plan),
+        ]),
+        isSummary: true,
       });
       if (chosen === undefined) return undefined;
       if (chosen === 'add') return { answers, proposal: await pendingPlan };

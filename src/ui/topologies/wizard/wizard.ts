@@ -15,7 +15,6 @@ import { createWizardContext, initialWizardDraft, type WizardContext, type Wizar
 import { imageStep, topologyNameStep } from './name-image';
 import { confirmCreationItem, showWizardOptionsMenu, wizardOptionStep } from './options';
 import { shapeStep, sizeStep } from './shape-size';
-import { alwaysShown } from './summary-items';
 
 /**
  * Asks for a new topology: the shape, then a summary in which everything else can be changed. Creates nothing itself.
@@ -98,16 +97,17 @@ function summaryStep(
       const requestedDraft = currentDraft;
       const items = context.withFreePorts(requestedDraft.spec).then((spec) => {
         updateDraft({ ...requestedDraft, spec });
-        return alwaysShown<'create' | WizardSummaryField | 'machines' | 'more'>([
+        return [
           confirmCreationItem(currentDraft, context),
           ...fieldItems(currentDraft),
           ...machineItems(currentDraft, context),
           moreOptionsItem(),
-        ]);
+        ];
       });
       const chosen = await prompt.pick<'create' | WizardSummaryField | 'machines' | 'more'>({
         placeholder: t('Press Enter to create it, or select what to change'),
         items,
+        isSummary: true,
       });
       if (chosen === undefined) return undefined;
       if (chosen === 'create') return currentDraft;

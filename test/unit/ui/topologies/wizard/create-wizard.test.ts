@@ -393,3 +393,21 @@ test('text that is typed in the summary filters none of its rows away', async ()
   summary.enter();
   await done;
 });
+
+test('Enter after text that matches no row creates nothing, and clears the text', async () => {
+  const done = run();
+  (await next()).enter();
+  const summary = await next();
+  summary.type('orders');
+  summary.enter();
+  expect(summary.value).toBe('');
+  summary.type('name');
+  summary.choose('Name');
+  const name = await next();
+  name.type('orders');
+  name.enter();
+  const changedSummary = await next();
+  changedSummary.type('create');
+  changedSummary.enter();
+  expect((await done).spec.name).toBe('orders');
+});

@@ -3,6 +3,7 @@ import type { DrillEvent } from '../model/observed/drill-report';
 import { deepEqual } from '../model/util/deep-equal';
 import {
   DISMISSAL_REVISION_BONUS,
+  isContainerChangeMadeBy,
   isEntryCoveredBy,
   mergeSharedActivityEntries,
   type SharedActivityEntry,
@@ -143,6 +144,7 @@ export class ActivityLog {
     this.#revision++;
     if (event.kind === 'engine') this.#lastContainerEvents.set(event.subject, event);
     if (!this.#tryAddToFailover(event)) this.#addOutsideFailover(event);
+    if (event.kind === 'engine') this.#removeIfMadeByOtherProcess(event);
     this.#history.add(event);
     this.#trim(event.at);
   }
@@ -221,7 +223,9 @@ export class ActivityLog {
     const { failoverRole, at } = event;
     if (!failoverRole) return false;
     const failovers = this.#failovers.get(failoverRole.shard) ?? [];
-    const awaitingFailover = failovers.findLast((failover) => isAwaitedByOperation(failover, event));
+    const awaitingFailovers = failovers.filter((failover) => isAwaitedByOperation(failover, event));
+    // A report on programs may arrive after the next failover. It is about the first one since their observation began.
+    const awaitingFailover = awaitingFailovers.at(failoverRole.role === 'impact' ? 0 : -1);
     if (awaitingFailover) {
       this.#updateFailoverEntry(withFailoverStep(awaitingFailover, event, this.#history));
       return true;
@@ -317,6 +321,22 @@ export class ActivityLog {
           (sharedEntry.unique || isAfterPollGap) &&
           isEntryCoveredBy(toSharedEntry(item), sharedEntry),
       );
+  }
+
+  /** Another process may share its operation before the engine has reported that operation's effect here. */
+  #removeIfMadeByOtherProcess(engineEvent: ActivityEvent): void {
+    const recentItems = this.#items.slice(-MAX_SEARCHED_ENTRIES);
+    const item = recentItems.findLast(({ events }) =>
+      events.some(({ subject }) => subject === engineEvent.subject),
+    );
+    if (!item) return;
+    const ownEntry = toSharedEntry(item);
+    if (
+      recentItems.some(
+        ({ sharedEntry }) => sharedEntry?.unique && isContainerChangeMadeBy(ownEntry, sharedEntry),
+      )
+    )
+      this.#remove(item);
   }
 
   /** The newest events with the items they belong to, oldest first. */

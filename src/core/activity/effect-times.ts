@@ -1,4 +1,4 @@
-import type { ActivityEntry } from '../model/activity-entry';
+import { type ActivityEntry, activitySortTimeOf } from '../model/activity-entry';
 
 /**
  * Sets when each operation took effect, so that it is listed before whatever it caused. Its end is too late for that,
@@ -12,7 +12,9 @@ export function withEffectTimes(entries: readonly ActivityEntry[]): ActivityEntr
     .map(({ at }) => at)
     .sort((a, b) => a - b);
   return entries.map((entry) => {
-    const { kind, severity, at, resultAt, steps = [] } = entry;
+    const { kind, severity, at, resultAt, drill, steps = [] } = entry;
+    // A drill is recorded at its end, but its entry begins with the fault.
+    if (drill) return withEffectTime(entry, Math.min(at, drill.at - 1));
     // A failure is itself the effect of something that happened while the operation ran.
     if (kind !== 'operation' || resultAt === undefined || severity === 'error') return entry;
     const engineStep = steps.find((step) => step.kind === 'engine');
@@ -21,6 +23,9 @@ export function withEffectTimes(entries: readonly ActivityEntry[]): ActivityEntr
       engineStep ? at + engineStep.offsetMs : resultAt,
       Math.floor(observedTimes.find((time) => time >= at) ?? Number.POSITIVE_INFINITY) - 1,
     );
-    return effectAt === (entry.effectAt ?? resultAt) ? entry : { ...entry, effectAt };
+    return withEffectTime(entry, effectAt);
   });
 }
+
+const withEffectTime = (entry: ActivityEntry, effectAt: number): ActivityEntry =>
+  effectAt === activitySortTimeOf(entry) ? entry : { ...entry, effectAt };

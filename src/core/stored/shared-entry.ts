@@ -104,7 +104,7 @@ const CONTAINER_STATES_BY_TOPIC: ReadonlyMap<ActivityTopic, readonly string[]> =
 ]);
 
 /** Whether an entry has only the engine's events about an operation whose process exited before they arrived. */
-function isContainerChangeMadeBy(
+export function isContainerChangeMadeBy(
   { entry, observed }: SharedActivityEntry,
   { entry: { topic, nodes, severity, at: beganAt, resultAt } }: SharedActivityEntry,
 ): boolean {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActivityEntry, activitySortTimeOf } from '../../core/model/activity-entry';
+import type { ActivityEntry } from '../../core/model/activity-entry';
 import { debugOnError, warnOnError } from '../../core/model/failure';
 import type { ClientListEntry } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -50,7 +50,7 @@ const wasStoppedByDrill = (program: ConnectedProgram, entry: ActivityEntry): boo
   program.goneAt !== undefined &&
   entry.drill !== undefined &&
   program.goneAt >= entry.drill.at &&
-  program.goneAt <= activitySortTimeOf(entry) + MAX_FAILURE_AGE_MS &&
+  program.goneAt <= (entry.resultAt ?? entry.at) + MAX_FAILURE_AGE_MS &&
   // Servers see the proxy's address in place of the program's.
   (entry.drill.programs ?? []).some(
     (drilledProgram) =>

@@ -9,6 +9,7 @@ import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
+import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import type { ClientImpactReport } from '../../../../src/core/model/observed/program-impact';
 import { render, text } from '../../../../src/core/model/text';
 import { toSharedActivityEntry } from '../../../../src/core/stored/activity';
@@ -141,6 +142,14 @@ test('a start is one entry, before the first answer, also if the engine dates it
   );
 });
 
+test('a start is one entry if the command line shares it before the engine reports it', () => {
+  const scene = new Scene(true);
+  scene.run('Started', ['start'], 1000, 2000);
+  scene.share(2100);
+  scene.add(scene.window, engineEvent(1900, 'start'), 500);
+  expect(scene.play()).toEqual(['Started']);
+});
+
 test('a cut stands before the connection that it broke', async () => {
   await fc.assert(
     fc.property(slowEngine, ({ isCommandLine, actsAfterMs, reportsAfterMs, answersAfterMs, sharesAt }) => {
@@ -194,6 +203,16 @@ test('a start that has waited for a failover stands after it', () => {
   expect(scene.play()).toEqual(['n0 → n1: a new master after 5.4 s', 'Started']);
 });
 
+test('a drill, which is recorded at its end, stands before the failover that it caused', () => {
+  const scene = new Scene(false);
+  const drill = { at: 1000 } as DrillReport;
+  scene.add(scene.window, event(500, 'seen n1', 'up', { kind: 'sentinel' }));
+  scene.add(scene.window, engineEvent(1000, 'die'));
+  scene.add(scene.window, promotion(6400));
+  scene.add(scene.window, event(20_000, 'drill', 'told', { kind: 'operation', drill }));
+  expect(scene.play()).toEqual(['seen n1 up', 'drill told', 'n0 → n1: a new master after 5.4 s']);
+});
+
 test('operations that an earlier release stored get their place too, unless they failed', () => {
   const stored = (id: string, at: number, more: Partial<ActivityEntry>): ActivityEntry => ({
     id,
@@ -236,16 +255,27 @@ test.each([
     for (const one of [request(1000), promotion(1100), result(1200), { ...report, severity, programs }])
       log.add(one);
     expect(
-      log
-        .latestEntries(50)
-        .map((one) => ({
-          ...one,
-          what: render(one.what),
-          details: one.details?.map((line) => render(line)),
-        })),
+      log.latestEntries(50).map((one) => ({
+        ...one,
+        what: render(one.what),
+        details: one.details?.map((line) => render(line)),
+      })),
     ).toMatchObject([{ ...expected, programs }]);
   },
 );
+
+test('a report on programs that arrives after the next failover still joins its own', () => {
+  const report = (at: number, beganAt: number): ActivityEvent => ({
+    ...failoverStep(at, `report ${at}`, { role: 'impact', shard: 0, summary: text('shop is fine.') }),
+    programs: { at: beganAt, cause: text('Failover'), shape: 'sentinel', programs: [] },
+  });
+  const log = new ActivityLog();
+  for (const at of [1000, 100_000])
+    for (const one of [request(at), promotion(at + 100), result(at + 200)]) log.add(one);
+  log.add(report(110_000, 900));
+  log.add(report(120_000, 99_900));
+  expect(log.latestEntries(50).map(({ programs }) => programs?.at)).toEqual([900, 99_900]);
+});
 
 test.each([
   [5000, 'n0 → n1: a new master after about 5.4 s, including 5.0 s to detect the failure'],

@@ -88,7 +88,7 @@ test('a program that a drill has stopped is not missing, unless it fails again l
     { name: 'shop', library: '', user: '', host: '127.0.0.1', stillRunning: 'node shop.js' },
     { name: 'crashed', library: '', user: '', host: '127.0.0.1', hasExited: true },
   ];
-  activity.push({ at: 3000, resultAt: 6000, drill: { at: 3500, programs } } as never);
+  activity.push({ at: 3000, resultAt: 6000, effectAt: 3499, drill: { at: 3500, programs } } as never);
   expect(await after(3, [], 'second')).toEqual([
     ['crashed', 4000],
     ['other', 4000],

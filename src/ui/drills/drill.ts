@@ -44,7 +44,7 @@ const TOPOLOGY_PROMPT = text('Select a topology for the failure drill');
  */
 export const drillCommand: CommandHandler = async (baseContext, args) => {
   const [id, faultArgument] = args;
-  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'switchable');
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'drillable');
   const victimId = topology.nodes.find((node) => node.id === id)?.id;
   const fault = FAULTS.find((one) => one === faultArgument);
   const defaultChoice =
@@ -69,7 +69,7 @@ export const drillCommand: CommandHandler = async (baseContext, args) => {
 export const repeatProgramDrillCommand: CommandHandler = async (baseContext, args) => {
   const [, drillTime] = args;
   if (typeof drillTime !== 'number') return drillCommand(baseContext, args);
-  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'switchable');
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'drillable');
   const { activity, workspaceState } = context;
   const { id, shape } = topology;
   const isRequestedDrill = ({ at }: { readonly at: number }): boolean => at === drillTime;

@@ -42,7 +42,7 @@ const TOPOLOGY_PROMPT = text('Select a topology to change');
 
 /** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
 export const changeSettingsCommand: CommandHandler = async (baseContext, args) => {
-  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'replicable');
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'changeable');
   await askAndChangeSettings(context, topology.id, args[1]);
 };
 
@@ -70,7 +70,7 @@ async function askAndChangeSettings(
 
 /** Moves a running topology to another image, one node at a time. */
 export const changeVersionCommand: CommandHandler = async (baseContext, args) => {
-  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'replicable');
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'changeable');
   const currentImages = [...new Set(topology.nodes.map(({ container }) => container?.image))].join(', ');
   const title = t('Change the version of {0} (now {1})', topology.name, currentImages);
   const step = imageStep(await createWizardContext(context.monitor));

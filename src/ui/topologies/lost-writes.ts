@@ -19,14 +19,10 @@ const MAX_ROWS = 10_000;
  * Takes the topology, and the id of one loss in its activity. Without that id, it lists the writes at stake and the
  * losses that are not dismissed.
  */
-export const showLostWritesCommand: CommandHandler = async (baseContext, [topologyId, entryId]) => {
+export const showLostWritesCommand: CommandHandler = async (baseContext, args) => {
+  const [, entryId] = args;
   const prompt = text('Select a topology to show its lost writes');
-  const { context, topology: pickedTopology } = await pickTopology(
-    baseContext,
-    topologyId === undefined ? [] : [topologyId],
-    prompt,
-    'showable',
-  );
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'showable');
   const reports = await withNotificationProgress(
     context.log,
     t('Looking for lost writes in {0}', pickedTopology.name),

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { Cancelled } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
 import { TopologyStore } from '../../../../src/core/monitor/store';
 import { type EngineSession, EngineSessions } from '../../../../src/core/sessions/engine-sessions';
@@ -6,6 +7,7 @@ import { createCommandContext } from '../../../../src/ui/core/command-context';
 import { pickNodes, pickTopology } from '../../../../src/ui/core/dialogs/pick';
 import * as dialogs from '../../../../src/ui/core/dialogs/quick-pick';
 import { setSelectedRowId } from '../../../../src/ui/core/tree/selection';
+import { showLostWritesCommand } from '../../../../src/ui/topologies/lost-writes';
 import { choices, offered } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
@@ -137,3 +139,9 @@ test.each([[[undefined, ['alpha#n0', undefined]]], [['alpha#n0', ['alpha#n0', un
     expect(chosenNodes.map(({ node }) => node.name)).toEqual(['gamma-n0', 'gamma-n1']);
   },
 );
+
+test('Show Lost Writes asks too if it gets no row', async () => {
+  engines.get('current')?.setTopologies([]);
+  await expect(showLostWritesCommand(context, [undefined, undefined])).rejects.toBeInstanceOf(Cancelled);
+  expect(offered).toEqual([['gamma']]);
+});

@@ -1,6 +1,6 @@
 import './page.css';
 import { isRunningOrPaused } from '../src/core/model/node-presence';
-import type { NodeSnapshot } from '../src/core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../src/core/model/snapshot';
 import type { MessageToExtension } from '../src/protocol';
 import {
   type ConsoleLayout,
@@ -95,6 +95,7 @@ const consoleModel = new ConsoleModel(
 );
 const consoleSpace = new ConsoleFitMeasurer();
 let state: PageState = LOADING_STATE;
+let wasTopologyRunning: boolean | undefined;
 let isHydrationOverdue = false;
 let hydrationTimer: ReturnType<typeof setTimeout> | undefined;
 let view: ViewState = readViewState(vscodeApi.getState(), root.hasAttribute('data-as-table'));
@@ -210,6 +211,17 @@ function closeReport(): void {
   scrollTo(0, 0);
 }
 
+/**
+ * A report would hide that the whole topology has stopped or started. This is part of rendering, which catches what a
+ * malformed snapshot throws.
+ */
+function closeReportIfStoppedOrStarted({ nodes }: Pick<TopologySnapshot, 'nodes'>): void {
+  const isRunning = nodes.some(isRunningOrPaused);
+  const hasChanged = wasTopologyRunning === !isRunning;
+  wasTopologyRunning = isRunning;
+  if (hasChanged) closeReport();
+}
+
 function setView(newView: ViewState): void {
   view = newView;
   persistState();
@@ -298,13 +310,7 @@ function onMessage(message: MessageToPage): void {
     return;
   }
   if (nextState.kind !== 'loading') clearTimeout(hydrationTimer);
-  const hasStoppedOrStarted =
-    state.kind === 'shown' &&
-    nextState.kind === 'shown' &&
-    state.snapshot.nodes.some(isRunningOrPaused) !== nextState.snapshot.nodes.some(isRunningOrPaused);
   state = nextState;
-  // A report would hide that the whole topology has stopped or started.
-  if (hasStoppedOrStarted) closeReport();
   if (message.kind === 'hydrate') persistState();
   render();
   if (message.kind === 'hydrate') markFirstPaint();
@@ -313,6 +319,7 @@ function onMessage(message: MessageToPage): void {
 function pageContent(): readonly VNodeChild[] {
   if (state.kind === 'loading') return [loadingPage(isHydrationOverdue, state.engineProblem, hydrate)];
   if (state.kind === 'gone') return [topologyGonePage(state.name)];
+  closeReportIfStoppedOrStarted(state.snapshot);
   // A console that has been typed in stays, even if its room goes.
   if (view.isConsoleOpen === undefined && consoleModel.inputText !== '') {
     view = { ...view, isConsoleOpen: true };

@@ -185,7 +185,7 @@ test.each([
     /is down/,
     [/NOQUORUM/, /quorum: 4/, /What to do/, /no replica is suitable/],
   ],
-  ['half-moved-slot', movingSlots, /step 1 of 2/, [/Unfinished migration/, /Move Slots/]],
+  ['half-moved-slot', movingSlots, /step 1 of 2/, [/Unfinished migration/, />Finish</, />Undo</]],
   ['slot-not-served', clusterWithHole, /not served/, [/No node owns/, /See the findings/]],
 ] as const)('%s shows its symptom, and its cause only on request', async (name, broken, symptom, causes) => {
   const o = await open();
@@ -203,6 +203,7 @@ test.each([
   };
   const hidden = await everything();
   expect(await o.page.locator('.says').innerText()).toMatch(symptom);
+  expect(hidden).not.toMatch(/Move Slots/);
   const shown = await everything({ kind: 'help', step: 0, help: 'findings' });
   for (const cause of causes) {
     expect(shown).toMatch(cause);

@@ -48,7 +48,7 @@ test('a loss stays in the header, without a check mark, until it is dismissed', 
   }
   const [certain, doubtful] = entriesOf(activity);
   await dismiss('Dismiss (1 of 2)', certain);
-  expect(await line.textContent()).toContain('whether its last writes reached sessions-6379 is unknown');
+  expect(await line.textContent()).toContain('its last writes may not have reached sessions-6379');
   await o.page.setViewportSize({ width: 520, height: 700 });
   await o.page.screenshot({ path: 'test-results/page/loss-narrow.png' });
   await dismiss('Dismiss', doubtful);

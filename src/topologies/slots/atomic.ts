@@ -111,7 +111,7 @@ async function runJob(job: AtomicMoveBatch, migration: MigrationContext): Promis
     const states = await runJobAndVerifyKeys(job, remaining, migration);
     const source = nodes.nodeById(remaining[0]?.from ?? '');
     const failedState = states.find((s) => s.state === 'failed');
-    const failedPart = remaining[states.findIndex((s) => s.state === 'failed')];
+    const failedPart = failedState && remaining[states.indexOf(failedState)];
     remaining = remaining.filter((_, i) => states[i]?.state !== 'done');
     if (failedState && failedPart) {
       counter.addRemark(

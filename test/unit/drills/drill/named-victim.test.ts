@@ -1,19 +1,14 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Application } from '../../../../src/core/application';
-import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, type Text, text } from '../../../../src/core/model/text';
 import { TopologyStore } from '../../../../src/core/monitor/store';
 import { proposeDrill } from '../../../../src/drills/drill/drill';
 import { planDrill } from '../../../../src/drills/drill/plan-drill';
+import * as preparation from '../../../../src/drills/drill/prepare-drill';
 import type { ChosenProgram } from '../../../../src/ui/drills/choose-program';
 import { type DrillChoice, withVictimDecided } from '../../../../src/ui/drills/drill-choice';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
-
-vi.mock('../../../../src/drills/drill/prepare-drill', () => ({
-  planDrillOrThrow: async (_: unknown, snapshot: TopologySnapshot, node: NodeSnapshot) =>
-    planDrill(snapshot, node, 'freeze', 'aof'),
-}));
 
 const owners = { m0: [[0, 8000] as const], m1: [[8001, 16_383] as const] };
 const cluster = topology('cluster', [
@@ -30,6 +25,12 @@ const choice: DrillChoice = {
 };
 
 test('a dialog names no node as long as the drill has not chosen one', async () => {
+  const prepare = vi.spyOn(preparation, 'planDrillOrThrow').mockImplementation(async (_, snapshot, node) => {
+    const plan = planDrill(snapshot, node, 'freeze', 'aof');
+    if (!('steps' in plan)) throw new Error(render(plan));
+    return plan;
+  });
+  onTestFinished(() => prepare.mockRestore());
   const app = { monitor: offlineMonitor({ store: new TopologyStore() }) } as unknown as Application;
   const dialogOf = async (victimName?: Text): Promise<string> => {
     const { title, remarks, stepLines } = await proposeDrill(app, cluster, { fault: 'freeze', victimName });

@@ -152,7 +152,7 @@ export type TopologyCapability =
   | 'diagnosable'
   /** It is complete, and a node runs. */
   | 'verifiable'
-  /** Verify may run, which it may not while an exercise hides the findings. */
+  /** Verify may run, which it may not while manual mode hides the findings. */
   | 'checkable'
   | 'drillable'
   /** It can take sample traffic. */

@@ -102,7 +102,7 @@ const OPEN_SLOT_RESTRICTIONS: Pick<
   TopologyCondition,
   'refusedActions' | 'actionsWithWarning' | 'isIgnoredByMenus'
 > = {
-  // A running move opens and closes slots all the time, and a missing entry would give away an exercise's fault.
+  // A running move opens and closes slots all the time, and a missing entry would give away a hidden finding.
   isIgnoredByMenus: (topology) => topology.runningOperations !== undefined || hidesFindings(topology),
   refusedActions: ['moveSlots', 'restore', 'partition'],
   actionsWithWarning: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],

@@ -273,7 +273,7 @@ test.each([
   ['goes to the selected node', true],
   ['stays elsewhere in the editor', false],
 ])('when the focused button disappears, the focus %s', async (_, inPage) => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(replication());
   await node(o, 'cache-6380').click();
   await button(sidePanel(o), 'Stop').focus();
@@ -308,7 +308,7 @@ test('the page waits for a command as long as the extension works on it, and cal
 });
 
 test('a sentinel has its own view, with what differs from the majority', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(sentinel());
   await node(o, 'sessions-sentinel-1').click();
   expect(await facts(o)).toMatchObject({
@@ -338,7 +338,7 @@ test('a sentinel has its own view, with what differs from the majority', async (
 });
 
 test('what happened to a node stands beneath its facts', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   const about = (id: string, nodes: readonly string[]): ActivityEntry => ({
     ...(happened[0] as ActivityEntry),
     id,

@@ -69,7 +69,7 @@ test('only what changed is written to the document', async () => {
 });
 
 test('focus and selection outlive updates, also when nodes change places', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(replication());
   await node(o, 'cache-6381').click();
   await node(o, 'cache-6381').focus();
@@ -90,7 +90,7 @@ test('focus and selection outlive updates, also when nodes change places', async
 
 test('when a focused button goes away, the focus goes to the selected node, in the diagram and in the table', async () => {
   for (const asTable of [false, true]) {
-    const o = await open({ showsNodeTable: asTable });
+    const o = await open({ ...NO_CONSOLE, showsNodeTable: asTable });
     await o.show(replication());
     await node(o, 'cache-6380').click();
     await button(sidePanel(o), 'Stop').focus();

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { PodSurvey } from '../../src/diagnosis/kubernetes/pod-survey';
+import { NamespacePodPoller } from '../../src/diagnosis/kubernetes/pod-survey';
 import { findProgram } from '../lab/debian';
 import { testLog } from '../lab/test-log';
 import { bastion, pathGateway } from './gateways';
@@ -112,7 +112,7 @@ test('after a login has failed, the next one waits for a refresh', async () => {
   const context = (await ns.kubectl('config', 'current-context')).trim();
   const asked = (): number => (existsSync(logins) ? readFileSync(logins, 'utf8').length : 0);
   vi.stubEnv('KUBECONFIG', ns.env.KUBECONFIG);
-  const survey = new PodSurvey(
+  const survey = new NamespacePodPoller(
     { context, namespace: ns.name, readsSecrets: false },
     { log: testLog, now: Date.now, onPollResult() {} },
   );

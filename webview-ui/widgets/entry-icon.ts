@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivityKind, ActivityTopic } from '../../src/core/model/activity-entry';
+import type { ActivityEntry, ActivityIconKind, ActivityKind } from '../../src/core/model/activity-entry';
 import type { IconName } from './icons';
 
 const ICONS_BY_KIND: Readonly<Record<ActivityKind, IconName>> = {
@@ -10,7 +10,7 @@ const ICONS_BY_KIND: Readonly<Record<ActivityKind, IconName>> = {
   cluster: 'sync',
 };
 
-const ICONS_BY_TOPIC: Readonly<Record<ActivityTopic, IconName>> = {
+const ICONS_BY_TOPIC: Readonly<Record<ActivityIconKind, IconName>> = {
   add: 'add',
   remove: 'close',
   start: 'debug-start',

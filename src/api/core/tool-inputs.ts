@@ -3,7 +3,7 @@ import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import { CLIENT_ORIGINS } from '../../core/model/observed/client-access';
 import type { Text } from '../../core/model/text';
 import { FAULT_DESCRIPTIONS, FAULT_NAMES } from '../../drills/faults/fault-names';
-import { DEFAULT_HOLD_DURATION_MS, MAX_HOLD_DURATION_MS } from '../../drills/faults/fault-options';
+import { DEFAULT_HOLD_LIMIT_MS, MAX_HOLD_LIMIT_MS } from '../../drills/faults/fault-options';
 import {
   normalizeTopologyFields,
   truncateAtMaxProblems,
@@ -115,8 +115,8 @@ export const TOOL_INPUT_SCHEMAS = {
     node: optionalField(z.string(), 'Name of the node; by default the first master.'),
     fault: optionalField(z.enum(FAULT_NAMES), FAULT_DESCRIPTIONS),
     holdSeconds: optionalField(
-      z.number().check(z.gte(0), z.lte(MAX_HOLD_DURATION_MS / 1000)),
-      `How long the user's connected programs get to move to the new master before the fault is undone; default ${DEFAULT_HOLD_DURATION_MS / 1000}.`,
+      z.number().check(z.gte(0), z.lte(MAX_HOLD_LIMIT_MS / 1000)),
+      `How long the user's connected programs get to move to the new master before the fault is undone; default ${DEFAULT_HOLD_LIMIT_MS / 1000}.`,
     ),
   }),
   reshard: z.object({

@@ -39,7 +39,7 @@ export const listTool: AssistantTool = defineReadOnlyTool(
   async (app, input, { operation, translate }) => {
     const query = podQueryIn(input);
     const topologies = await (query
-      ? PodTopologies.withSurvey(app, query, operation, (podTopologies) =>
+      ? PodTopologies.withPoller(app, query, operation, (podTopologies) =>
           podTopologies.diagnoseAll(operation.signal),
         )
       : diagnoseAllTopologies(app, operation.signal));
@@ -64,7 +64,7 @@ export const readTopologyTool: AssistantTool = defineReadOnlyTool(
     const { topology } = input;
     const query = podQueryIn(input);
     if (query)
-      return PodTopologies.withSurvey(app, query, operation, async (podTopologies) => {
+      return PodTopologies.withPoller(app, query, operation, async (podTopologies) => {
         const { id } = await podTopologies.selectTopology(topology);
         return buildDiagnosisReport(
           app,

@@ -37,5 +37,5 @@ export async function withPodTopologies<T>(
   callback: (podTopologies: PodTopologies) => Promise<T>,
 ): Promise<T> {
   if (options.complete) throw new Failure(text('{0} is only for topologies in containers', '--complete'));
-  return PodTopologies.withSurvey(app, query, operation, callback);
+  return PodTopologies.withPoller(app, query, operation, callback);
 }

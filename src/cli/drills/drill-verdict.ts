@@ -7,7 +7,7 @@ import { text } from '../../core/model/text';
 import { compareWithEarlierDrill } from '../../drills/drill/drill';
 import { programImpactDocument } from '../../drills/drill/drill-reports';
 import type { DrillTimeOptions } from '../../drills/drill/with-programs/drill-programs';
-import { DEFAULT_HOLD_DURATION_MS, holdMsIncludingWatch } from '../../drills/faults/fault-options';
+import { DEFAULT_HOLD_LIMIT_MS, holdLimitMsIncludingWatch } from '../../drills/faults/fault-options';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import { unwrappedProgramAdviceLines } from '../core/client-report';
 import { toPublicDrillResult, toPublicProgramResults } from '../core/drill-json';
@@ -26,8 +26,8 @@ import { junitXml } from './junit';
 import type { DrillVerdictOptions, DrillVerdictOptionsWithStart } from './verdict-options';
 
 /** The time that programs get to move. A program must not fail for lack of time that its limit allows. */
-export const faultHoldMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: DrillVerdictOptions): number =>
-  holdMsIncludingWatch(hold ?? Math.max(DEFAULT_HOLD_DURATION_MS, maxProgramOutage), slowJobs);
+export const holdLimitMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: DrillVerdictOptions): number =>
+  holdLimitMsIncludingWatch(hold ?? Math.max(DEFAULT_HOLD_LIMIT_MS, maxProgramOutage), slowJobs);
 
 /** Tells a drill how much time it has, and whether the verdict depends on programs. Its steps are its phases. */
 export const drillOperationContext = (

@@ -17,8 +17,12 @@ import {
 import { printDryRunPlans } from '../core/plans';
 import { createNodeCommandAction } from '../topologies/arguments/node-arguments';
 import { startProgramInBackground } from '../user-program/run-program';
-import { drillOperationContext, faultHoldMsOf, reportDrillVerdict } from './drill-verdict';
-import { type DrillVerdictOptions, parseFaultDurationMs, withDrillVerdictOptions } from './verdict-options';
+import { drillOperationContext, holdLimitMsOf, reportDrillVerdict } from './drill-verdict';
+import {
+  type DrillVerdictOptions,
+  parseDurationUpToMaxHoldMs,
+  withDrillVerdictOptions,
+} from './verdict-options';
 
 interface DrillCommandOptions extends DrillVerdictOptions {
   readonly fault?: string;
@@ -66,7 +70,7 @@ export function addCommands(program: Command): void {
     .option(
       '--script-timeout <duration>',
       `stop the script and fail after this time (default: ${formatExactDuration(DEFAULT_SCRIPT_TIMEOUT_MS)})`,
-      parseFaultDurationMs,
+      parseDurationUpToMaxHoldMs,
     );
   withDrillVerdictOptions(command)
     .option('--compare', 'compare with the previous drill on this topology')
@@ -78,7 +82,7 @@ export function addCommands(program: Command): void {
     .action(
       createNodeCommandAction(async (invocation, topology, [node]) => {
         const options = command.opts<DrillCommandOptions>();
-        const request = { node, fault: options.fault, holdMs: faultHoldMsOf(options) };
+        const request = { node, fault: options.fault, holdMs: holdLimitMsOf(options) };
         const runbook = await prepareDrillScript(invocation, topology, options);
         const proposal = await proposeDrill(invocation.app, topology, request, undefined, runbook);
         if (invocation.options.dryRun) return printDryRunPlans(invocation, proposal);

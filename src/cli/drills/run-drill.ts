@@ -20,7 +20,7 @@ import { composeOverrideHint } from './compose-hint';
 import { programRunExpectations } from './drill-expectations';
 import {
   drillOperationContext,
-  faultHoldMsOf,
+  holdLimitMsOf,
   reportDrillVerdict,
   reportFailoverVerdict,
 } from './drill-verdict';
@@ -46,7 +46,7 @@ export async function runWithDrill(
   const [file = '', ...args] = programArgs;
   const topology = await prepareTopologyForChange(app, id, operation);
   const verdictOptions = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options, beganAt: Date.now() };
-  const holdMs = faultHoldMsOf(options);
+  const holdMs = holdLimitMsOf(options);
   const drillContext = { ...drillOperationContext(invocation, verdictOptions), isTopologyDisposable: true };
   const command = programLabelOf(programArgs);
   const variables = withSpringVariables(

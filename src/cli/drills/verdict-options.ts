@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { formatExactDuration } from '../../core/model/format';
-import { MAX_HOLD_DURATION_MS } from '../../drills/faults/fault-options';
+import { MAX_HOLD_LIMIT_MS } from '../../drills/faults/fault-options';
 import { parseDurationMs, parseWholeNumber } from '../core/options';
 import type { DrillLimits } from './drill-expectations';
 
@@ -21,10 +21,10 @@ export interface DrillVerdictOptionsWithStart extends DrillVerdictOptions {
   readonly beganAt: number;
 }
 
-export function parseFaultDurationMs(input: string): number {
+export function parseDurationUpToMaxHoldMs(input: string): number {
   const ms = parseDurationMs(input);
-  if (ms > MAX_HOLD_DURATION_MS)
-    throw new InvalidArgumentError(`Use ${formatExactDuration(MAX_HOLD_DURATION_MS)} at most.`);
+  if (ms > MAX_HOLD_LIMIT_MS)
+    throw new InvalidArgumentError(`Use ${formatExactDuration(MAX_HOLD_LIMIT_MS)} at most.`);
   return ms;
 }
 
@@ -38,12 +38,12 @@ export const withDrillVerdictOptions = (command: Command): Command =>
     .option(
       '--hold <duration>',
       'how long your programs get to move to the new master before the fault is undone; 20s, or --max-program-outage if that is longer',
-      parseFaultDurationMs,
+      parseDurationUpToMaxHoldMs,
     )
     .option(
       '--slow-jobs <duration>',
       'the interval of your slowest job; the drill watches that long after the failover, so that the job is judged too',
-      parseFaultDurationMs,
+      parseDurationUpToMaxHoldMs,
     )
     .option('--max-outage <duration>', 'how long the drill’s test clients may have to wait', parseDurationMs)
     .option(

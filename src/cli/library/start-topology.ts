@@ -18,7 +18,7 @@ import { setTimeoutScaleFromEnvironment } from '../../core/time-limits';
 import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
 import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
 import { proposeDrill } from '../../drills/drill/drill';
-import { holdMsIncludingWatch, validateHoldMs } from '../../drills/faults/fault-options';
+import { holdLimitMsIncludingWatch, validateHoldLimitMs } from '../../drills/faults/fault-options';
 import { type ForwardedConnectionSettings, openNodeForwarders } from '../../drills/programs/forward-nodes';
 import {
   assertValidEndpointOptions,
@@ -322,8 +322,8 @@ async function runDrill(
     ('endpoint' in endpointOrForwarders
       ? { endpoint: endpointOrForwarders.endpoint, oldConnectionsMode: oldConnections }
       : { traffic: endpointOrForwarders.forwarders.traffic });
-  const watchMs = validateHoldMs(request.slowJobsMs ?? 0);
-  const holdMs = holdMsIncludingWatch(validateHoldMs(request.holdMs), watchMs);
+  const watchMs = validateHoldLimitMs(request.slowJobsMs ?? 0);
+  const holdMs = holdLimitMsIncludingWatch(validateHoldLimitMs(request.holdMs), watchMs);
   const proposal = await proposeDrill(app, topology, { ...request, holdMs }, route);
   const drillContext = { ...operation, watchAfterFailoverMs: watchMs };
   return toPublicDrillResult(topology.name, await proposal.run(drillContext));

@@ -71,7 +71,7 @@ class AddressChooser {
     this.#masterHosts = [
       ...new Set(nodes.flatMap(({ start }) => effectiveSetting(start, 'replicaof')?.values[0]?.value ?? [])),
     ];
-    const lookupsBlock = runningNodes.map(({ evidence }) => evidence?.dnsLookup?.wouldBlock);
+    const lookupsBlock = runningNodes.map(({ evidence }) => evidence?.masterDnsLookup?.wouldBlock);
     const hasLookupBlocked =
       context.hasOrHadFinding('slow-lookups') ||
       (context.hasOrHadFinding('unresolved-name') && context.hasOrHadFinding('tilt'));

@@ -155,7 +155,7 @@ export function loginThatRepairWouldSet(
     },
     peerUsers: peerLogins.map(({ user = 'default' }) => user),
   });
-  if (!choice?.isDedicatedLinkUser) return undefined;
+  if (!choice?.isPreferredLinkUser) return undefined;
   // A user that only the running server has would be gone at the next start.
   const isUserDefinedInFiles =
     directivesNamed(to.start, `user ${choice.user}`).length > 0 ||

@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivityKind, ActivityTopic } from '../model/activity-entry';
+import type { ActivityEntry, ActivityIconKind, ActivityKind } from '../model/activity-entry';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { countSlots, formatSlots, mergeSlotRanges, type SlotRange } from '../model/slot-ranges';
 import type { TopologySnapshot } from '../model/snapshot';
@@ -102,7 +102,7 @@ export interface ActivityEvent
    */
   readonly actionsShownAsSteps?: readonly (ContainerAction | 'silence')[];
   /** Only needed if it does not follow from `stepActions`. With `slots`, slots that change owner become steps. */
-  readonly topic?: ActivityTopic;
+  readonly topic?: ActivityIconKind;
 }
 
 /** Extracts the node's name from its id (`<topology id>/<node name>`). */

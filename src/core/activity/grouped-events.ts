@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivitySeverity, ActivityTopic } from '../model/activity-entry';
+import type { ActivityEntry, ActivityIconKind, ActivitySeverity } from '../model/activity-entry';
 import { formatDuration } from '../model/format';
 import { joinTexts, nameList, type Text, text } from '../model/text';
 import { type ActivityEventId, activityEventText } from '../stored/event-texts';
@@ -516,7 +516,10 @@ export function eventGroupToActivityEntry(id: string, group: EventGroup): Activi
   };
 }
 
-function topicOf({ topic, actionsShownAsSteps: stepActions = [] }: ActivityEvent): ActivityTopic | undefined {
+function topicOf({
+  topic,
+  actionsShownAsSteps: stepActions = [],
+}: ActivityEvent): ActivityIconKind | undefined {
   const includesAction = (action: ContainerAction): boolean => stepActions.includes(action);
   if (topic) return topic;
   if (includesAction('end') && includesAction('start')) return 'restart';

@@ -15,7 +15,7 @@ export const ACTIVITY_SEVERITIES = ['info', 'good', 'warning', 'error'] as const
 export type ActivitySeverity = (typeof ACTIVITY_SEVERITIES)[number];
 
 /** The kind of thing that an operation did, which decides its icon. */
-export type ActivityTopic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
+export type ActivityIconKind = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
 
 export interface ActivityStep
   extends Pick<ActivityEntry, 'kind' | 'severity' | 'what' | 'details' | 'nodes'> {
@@ -43,7 +43,7 @@ export interface ActivityEntry {
   /** Ids of the nodes it is about. */
   readonly nodes: readonly string[];
   /** A stored entry may have a topic that is unknown here. */
-  readonly topic?: ActivityTopic;
+  readonly topic?: ActivityIconKind;
   /** Ids of a failed master and of the node that replaced it, if the entry is about that. */
   readonly takeover?: { readonly from: string; readonly to: string };
   /** Shown once it is opened, in chronological order. */

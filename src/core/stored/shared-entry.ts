@@ -1,4 +1,4 @@
-import type { ActivityEntry, ActivityTopic } from '../model/activity-entry';
+import type { ActivityEntry, ActivityIconKind } from '../model/activity-entry';
 import { lossDetailScore } from '../model/losses/data-loss';
 import { isMajority } from '../model/sizes';
 import { isTextOfAnyEvent } from './event-texts';
@@ -97,7 +97,7 @@ function isFailoverRunBy(
 }
 
 /** The states in which an operation leaves the containers of its nodes. */
-const CONTAINER_STATES_BY_TOPIC: ReadonlyMap<ActivityTopic, readonly string[]> = new Map([
+const CONTAINER_STATES_BY_TOPIC: ReadonlyMap<ActivityIconKind, readonly string[]> = new Map([
   ['stop', ['signalled', 'died', 'stopped']],
   ['start', ['started', 'unpaused']],
   ['pause', ['paused']],

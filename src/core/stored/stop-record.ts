@@ -1,4 +1,4 @@
-import type { StopRecord } from '../model/copies/stop-record';
+import type { StopPositionRecord } from '../model/copies/stop-record';
 import {
   guardForFields,
   isNumber,
@@ -13,7 +13,7 @@ import { isRecord } from '../model/util/json';
 const isReplicationPosition = objectWith({ replicationId: isString, offset: isNumber });
 
 /** Anyone can write labels. The records of 1.7.0 have neither `files` nor `keys`. */
-export const isStopRecord = objectWith<StopRecord & { kind: string }>({
+export const isStopPositionRecord = objectWith<StopPositionRecord & { kind: string }>({
   kind: oneOf(['position']),
   node: isString,
   ...guardForFields(listOf(isReplicationPosition), 'reaches', 'endsAt'),

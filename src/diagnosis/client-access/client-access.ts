@@ -51,7 +51,7 @@ export const CANNOT_CONNECT_MESSAGES: Readonly<Record<ClientOrigin, Text>> = {
  * CLIENT_LOCATION_LABELS}.
  */
 export function describeAccessVerdict(access: ClientAccess, location: ClientOrigin): Text {
-  const { canConnect, wasConnectionTried: isTried, reason, seedAddress: way } = access[location];
+  const { canConnect, wasConnectionTried: isTried, reason, howToConnect: way } = access[location];
   const basis = isTried ? text('tried from the computer “{0}”', access.localHostName) : text('worked out');
   if (canConnect === 'no') return text('cannot connect ({0}): {1}', basis, reason ?? '');
   if (canConnect === 'unknown')

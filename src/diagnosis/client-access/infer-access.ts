@@ -205,7 +205,7 @@ function inferEntryAccess(
   const seedAddress = `${sharedNetwork?.holderName ?? name}:${node.port}`;
   return {
     canConnect: 'yes',
-    seedAddress: sharedNetwork
+    howToConnect: sharedNetwork
       ? text('at {0}', seedAddress)
       : text('at {0} on the network {1}', seedAddress, networkName),
   };

@@ -204,7 +204,7 @@ function judgeRedirections(
     };
   return {
     canConnect: 'yes',
-    seedAddress: CLIENT_REQUIREMENTS[topology.shape],
+    howToConnect: CLIENT_REQUIREMENTS[topology.shape],
     ...findCaveats(probeResults, topology),
   };
 }

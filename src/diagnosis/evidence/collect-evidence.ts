@@ -22,9 +22,9 @@ import {
 import { probeWhetherWritesPaused, readDataNodeEvidence } from './data-node-evidence';
 import { errorCountIncreases } from './error-counts';
 import type { EvidenceGatheringContext } from './evidence-round';
-import { findLeftoverContainer } from './leftover-containers';
+import { findInterruptedRecreationContainer } from './leftover-containers';
 import { readContainerLogEvidence, readPodLogEvidence } from './log-evidence';
-import { readDnsLookupEvidence } from './lookup-evidence';
+import { readMasterDnsLookupEvidence } from './lookup-evidence';
 import { findServersSharingData, findUnreadConfigFile, readOtherServerDataFiles } from './mount-evidence';
 import { readSentinelEvidence, readSentinelFileEvidence } from './sentinel-evidence';
 import { needsStartupEvidence, toStartupEvidence } from './startup-evidence';
@@ -130,19 +130,19 @@ export async function gatherNodeEvidence(
         findUnreadConfigFile(engine, inspectedContainer, configPath, startup, baseEvidence),
       )),
     isMeantAsMaster: isIntendedAsClusterMaster(node, round),
-    leftoverContainer: findLeftoverContainer(node, baseEvidence, round.containers),
+    interruptedRecreationContainer: findInterruptedRecreationContainer(node, baseEvidence, round.containers),
     promotionBlock: promotionBlocksIn(round.shutdownRecords).find(
       (promotionBlock) => promotionBlock.node === node.id,
     ),
     isPausedByUs: round.sentinelPauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
     foreignSentinels:
       node.pollResult.kind === 'sentinel' ? findForeignSentinels(node, nodesOfOtherTopologies(round)) : [],
-    dnsLookup:
+    masterDnsLookup:
       inspectedContainer &&
       (await tryRead('lookup', () =>
-        readDnsLookupEvidence(
+        readMasterDnsLookupEvidence(
           { engine, node: { ...node, evidence: baseEvidence }, inspected: inspectedContainer, topology },
-          previous?.dnsLookup,
+          previous?.masterDnsLookup,
         ),
       )),
   };

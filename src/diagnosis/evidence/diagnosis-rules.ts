@@ -11,5 +11,5 @@ export { describeUncheckedInputs, findUncheckedInputs } from '../findings/inputs
 export { evaluateFailoverConditions } from '../findings/outlook/failover-conditions';
 export { withRepairAsCommands } from '../findings/repairs/repair-commands';
 export { requiredSamplingDurationMs } from '../findings/sampling-duration';
-export { PodSurvey } from '../kubernetes/pod-survey';
+export { NamespacePodPoller } from '../kubernetes/pod-survey';
 export { gatherNodeEvidence } from './collect-evidence';

@@ -4,16 +4,19 @@ import {
   originalNameOfReplacedContainer,
 } from '../../core/docker/containers/container-row';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
-import type { EngineEvidence, LeftoverContainer } from '../../core/model/observed/evidence/engine';
+import type {
+  EngineEvidence,
+  InterruptedRecreationContainer,
+} from '../../core/model/observed/evidence/engine';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isWithinPath } from '../../core/model/util/is-within-path';
 
 /** The container that an interrupted recreation of a node's container has left; undefined if there is none. */
-export function findLeftoverContainer(
+export function findInterruptedRecreationContainer(
   { container, intendedRole: intended }: NodeSnapshot,
   evidence: DataNodeEvidence & EngineEvidence,
   rows: readonly ContainerSummary[],
-): LeftoverContainer | undefined {
+): InterruptedRecreationContainer | undefined {
   if (!container) return undefined;
   const { id, name, status, volumeName } = container;
   if (

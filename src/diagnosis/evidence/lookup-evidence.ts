@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
 import { readFileModifiedTime, readRegularFile } from '../../core/docker/files/files';
-import { wouldDnsLookupBlock } from '../../core/docker/networks/name-lookups';
+import { wouldStoppedHostLookupBlock } from '../../core/docker/networks/name-lookups';
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import type { DnsLookupEvidence } from '../../core/model/observed/evidence/engine';
+import type { MasterDnsLookupEvidence } from '../../core/model/observed/evidence/engine';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, replicationOf, sentinelViewsOf } from '../../core/model/topology';
 import { isNodeHostname, settingValueOf } from '../links/link-ends';
@@ -17,7 +17,7 @@ interface DnsLookupContext {
   readonly topology: TopologySnapshot;
 }
 
-type MasterHost = Pick<DnsLookupEvidence, 'name' | 'isGuess'>;
+type MasterHost = Pick<MasterDnsLookupEvidence, 'name' | 'isGuess'>;
 
 /** The hosts that some text gives a sentinel for a master: in `monitor` lines, and in variables such as Bitnami's. */
 function masterHostsIn(content: string, { masterName }: SentinelView): string[] {
@@ -94,10 +94,10 @@ async function findMasterHost(context: DnsLookupContext): Promise<MasterHost | u
  * @param previous the last result, which is reused for a while
  * @throws Failure
  */
-export async function readDnsLookupEvidence(
+export async function readMasterDnsLookupEvidence(
   context: DnsLookupContext,
-  previous: DnsLookupEvidence | undefined,
-): Promise<DnsLookupEvidence | undefined> {
+  previous: MasterDnsLookupEvidence | undefined,
+): Promise<MasterDnsLookupEvidence | undefined> {
   const { engine, node, inspected, topology } = context;
   const host = await findMasterHost(context);
   if (host === undefined || host.name === '') return undefined;
@@ -110,7 +110,11 @@ export async function readDnsLookupEvidence(
   // The machine may have gone offline or online since.
   if (previous?.name === host.name && answeredAt - previous.at < MAX_LOOKUP_AGE_MS)
     return { ...previous, isGuess: host.isGuess };
-  return { ...host, at: answeredAt, wouldBlock: await wouldDnsLookupBlock(engine, inspected.Id, host.name) };
+  return {
+    ...host,
+    at: answeredAt,
+    wouldBlock: await wouldStoppedHostLookupBlock(engine, inspected.Id, host.name),
+  };
 }
 
 const MAX_LOOKUP_AGE_MS = 50_000;

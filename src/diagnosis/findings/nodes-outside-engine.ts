@@ -24,7 +24,7 @@ export function adviseCheckingRemoteMachine(
 /**
  * Replacing a master that is only cut off from here would make two, so that repair is made only if it is asked for.
  */
-export function withholdRepairIfMasterOutsideEngine(
+export function makeTakeoverOptInIfMasterOutsideEngine(
   masters: readonly (NodeSnapshot | undefined)[],
   remedy: RuleMatchDraft['remedy'],
   snapshot: TopologySnapshot,

@@ -28,7 +28,7 @@ const REPEAT_INTERVAL_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
 const MAX_CONCURRENT_QUERIES = 12;
 
 /** Queries the servers in the pods of a namespace, and follows the pods as they come and go. It only reads. */
-export class PodSurvey {
+export class NamespacePodPoller {
   readonly id: string;
   readonly name: string;
   /** Why the pods could not be listed the last time. */

@@ -16,7 +16,7 @@ export interface LinkLoginChoice {
   readonly user: string;
   readonly discoveredPassword: DiscoveredPassword;
   /** False for an administrator that is used for lack of another user. Only a sentinel ever saves such a login. */
-  readonly isDedicatedLinkUser: boolean;
+  readonly isPreferredLinkUser: boolean;
 }
 
 /** A user of the master who may run the commands of the link. */
@@ -69,16 +69,16 @@ export function chooseLinkLogin({
   )) {
     const secret = rankedPasswords.find(({ hash }) => hashes.includes(hash));
     if (secret)
-      return { user: name, discoveredPassword: secret, isDedicatedLinkUser: preferredUsers !== undefined };
+      return { user: name, discoveredPassword: secret, isPreferredLinkUser: preferredUsers !== undefined };
   }
   return undefined;
 }
 
 /** Whether a login may be written to a node's file without saying so: it is meant for links, and part of the setup. */
 export const maySaveLoginWithoutWarning = ({
-  isDedicatedLinkUser: isMeantForLinks,
+  isPreferredLinkUser,
   discoveredPassword: secret,
-}: LinkLoginChoice): boolean => isMeantForLinks && secret.source !== 'other';
+}: LinkLoginChoice): boolean => isPreferredLinkUser && secret.source !== 'other';
 
 /**
  * A sentinel stores the login that it is given, so it gets a password from outside the setup only if no other will do.

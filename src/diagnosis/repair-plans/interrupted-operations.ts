@@ -23,7 +23,7 @@ export function planResolveInterruptedRecreation(
 ): RepairPlanResult {
   const steps: RepairStep[] = [];
   for (const node of snapshot.nodes.filter(({ id }) => repair.nodes.includes(id))) {
-    const leftover = node.evidence?.leftoverContainer;
+    const leftover = node.evidence?.interruptedRecreationContainer;
     if (!leftover) continue;
     const step = { kind: 'settle', node: toNodeRef(node) } as const;
     if (leftover.kind === 'replaced' && !leftover.hasOwnData) {

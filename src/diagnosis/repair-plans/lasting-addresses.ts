@@ -147,7 +147,7 @@ export class StableAddressPlanner {
     return (
       isResolvable &&
       !savesAddresses &&
-      !from.evidence?.dnsLookup?.wouldBlock &&
+      !from.evidence?.masterDnsLookup?.wouldBlock &&
       !serverLacks(version, 'sentinelHostnames') &&
       this.#nameOf(to).length <= MAX_NAME_LENGTH
     );

@@ -141,7 +141,7 @@ function withLogin(
   const mayBeSaved =
     !chosenLogin ||
     keepsPassword ||
-    (chosenLogin.isDedicatedLinkUser && chosenLogin.discoveredPassword.source === 'file');
+    (chosenLogin.isPreferredLinkUser && chosenLogin.discoveredPassword.source === 'file');
   const isFromOutsideSetup = !mayBeSaved && !maySaveLoginWithoutWarning(chosenLogin);
   // At a failover, sentinels make data nodes save all settings, requirepass included.
   const wouldLeak = isFromOutsideSetup && !isSentinel && shape === 'sentinel' && user !== undefined;

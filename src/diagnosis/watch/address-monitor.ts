@@ -14,13 +14,13 @@ import type { EngineSessions } from '../../core/sessions/engine-sessions';
 import type { AddressEntryWithLogins, AddressPollerOptions } from '../addresses/address-entry';
 import type { AddressTopologyPoller } from '../addresses/address-survey';
 import type { WatchedNamespaceEntry } from '../kubernetes/kubectl';
-import type { PodSurvey } from '../kubernetes/pod-survey';
+import type { NamespacePodPoller } from '../kubernetes/pod-survey';
 
 /**
  * A set of servers that are only read: those found from an address, or the pods of a namespace. The id of each of its
  * topologies is the survey's id, or begins with that id and an @. A survey's id contains neither an @ nor a slash.
  */
-type ServerSurvey = AddressTopologyPoller | PodSurvey;
+type WatchedServersPoller = AddressTopologyPoller | NamespacePodPoller;
 
 export interface SavedAddressEntry extends AddressEntryWithLogins {
   /** Why the logins could not be read. The servers are then watched without them. */
@@ -48,7 +48,7 @@ export class AddressMonitor implements TopologySource {
   readonly #viewersChanged = new Emitter();
   readonly onViewersChange = this.#viewersChanged.subscribe;
   readonly #options: AddressMonitorOptions;
-  readonly #surveys = new Map<string, ServerSurvey>();
+  readonly #surveys = new Map<string, WatchedServersPoller>();
   /** The states that the namespaces' rows showed at the last change of the list. */
   #namespaceStatesKey = '';
   #loading: Promise<void> | undefined;
@@ -65,36 +65,36 @@ export class AddressMonitor implements TopologySource {
   }
 
   /** Creates a survey that has not queried any server yet. Pass it to {@link watch}, or dispose of it. */
-  async createAddressSurvey(access: AddressEntryWithLogins): Promise<AddressTopologyPoller> {
+  async createAddressPoller(access: AddressEntryWithLogins): Promise<AddressTopologyPoller> {
     const { AddressTopologyPoller } = await import('../evidence/diagnosis-rules');
-    return new AddressTopologyPoller(access, this.#surveyOptions());
+    return new AddressTopologyPoller(access, this.#pollerOptions());
   }
 
-  /** Like {@link createAddressSurvey}, for the pods of a namespace. @throws Failure if its selector is not valid */
-  async createPodSurvey(entry: WatchedNamespaceEntry): Promise<PodSurvey> {
-    const { PodSurvey } = await import('../evidence/diagnosis-rules');
-    return new PodSurvey(entry, this.#surveyOptions());
+  /** Like {@link createAddressPoller}, for the pods of a namespace. @throws Failure if its selector is not valid */
+  async createPodPoller(entry: WatchedNamespaceEntry): Promise<NamespacePodPoller> {
+    const { NamespacePodPoller } = await import('../evidence/diagnosis-rules');
+    return new NamespacePodPoller(entry, this.#pollerOptions());
   }
 
-  get surveys(): readonly ServerSurvey[] {
+  get surveys(): readonly WatchedServersPoller[] {
     return [...this.#surveys.values()];
   }
 
-  get podSurveys(): readonly PodSurvey[] {
+  get podPollers(): readonly NamespacePodPoller[] {
     return this.surveys.filter((survey) => 'entry' in survey);
   }
 
   /** The survey that a topology or a node belongs to, even if the survey has not found it yet. */
-  surveyOf(id: string): ServerSurvey | undefined {
+  pollerOf(id: string): WatchedServersPoller | undefined {
     return this.#surveys.get(id.replace(/[@/].*/s, ''));
   }
 
   /** Watches a survey's servers, in place of those with the same address or namespace. */
-  watch(survey: ServerSurvey): void {
+  watch(survey: WatchedServersPoller): void {
     this.#surveys.get(survey.id)?.dispose();
     this.#surveys.set(survey.id, survey);
     this.#publishToStore();
-    this.#pollViewedSurveys();
+    this.#runViewedPollers();
   }
 
   unwatch(surveyId: string): void {
@@ -120,7 +120,7 @@ export class AddressMonitor implements TopologySource {
         if ('entry' in previous) return previous.refresh();
         const { entry, logins } = previous.entryWithLogins;
         const known = previous.polledAddresses.filter(({ lastReply }) => lastReply).map(({ name }) => name);
-        const survey = await this.createAddressSurvey({
+        const survey = await this.createAddressPoller({
           logins,
           entry: known.length > 0 ? { ...entry, known } : entry,
         });
@@ -141,7 +141,7 @@ export class AddressMonitor implements TopologySource {
   }
 
   async queryNodes(topologyId: string): Promise<TopologySnapshot | undefined> {
-    await this.surveyOf(topologyId)?.poll();
+    await this.pollerOf(topologyId)?.poll();
     this.#publishToStore();
     return this.store.get(topologyId);
   }
@@ -149,7 +149,7 @@ export class AddressMonitor implements TopologySource {
   setViewing(viewerId: string, topologyId: string | undefined): void {
     this.#viewers.set(viewerId, topologyId);
     this.#viewersChanged.emit();
-    this.#pollViewedSurveys();
+    this.#runViewedPollers();
     if (topologyId !== undefined)
       this.relistTopologies().catch((error: unknown) =>
         this.log.error(`saved addresses: ${errorMessage(error)}`),
@@ -180,8 +180,8 @@ export class AddressMonitor implements TopologySource {
   }
 
   /** @throws Failure */
-  findPodOf(nodeId: string): { readonly survey: PodSurvey; readonly pod: PodFacts } {
-    const survey = this.surveyOf(nodeId);
+  findPodOf(nodeId: string): { readonly survey: NamespacePodPoller; readonly pod: PodFacts } {
+    const survey = this.pollerOf(nodeId);
     const pod = this.store.findNode(nodeId)?.node.pod;
     if (!pod || !survey || !('entry' in survey)) throw new Failure(text('This node no longer exists.'));
     return { survey, pod };
@@ -199,10 +199,10 @@ export class AddressMonitor implements TopologySource {
   async #load(): Promise<void> {
     if (!this.#hasLoaded)
       for (const entry of this.#options.loadSavedNamespaces?.() ?? [])
-        this.watch(await this.createPodSurvey(entry));
+        this.watch(await this.createPodPoller(entry));
     const savedAddresses = (await this.#options.loadSavedAddresses?.()) ?? [];
     for (const { entry, logins } of savedAddresses) {
-      const survey = await this.createAddressSurvey({ entry, logins });
+      const survey = await this.createAddressPoller({ entry, logins });
       const watchedSurvey = this.#surveys.get(survey.id);
       // A later attempt only supplies missing logins: the user may have added or removed servers meanwhile.
       if (
@@ -222,26 +222,26 @@ export class AddressMonitor implements TopologySource {
     this.#publishToStore();
   }
 
-  #surveyOptions(): AddressPollerOptions {
+  #pollerOptions(): AddressPollerOptions {
     const onPollResult = (): void => {
       this.#publishTimer ??= setTimeout(() => this.#publishToStore(), PUBLISH_DELAY_MS);
     };
     return { log: this.log, now: this.now, onPollResult };
   }
 
-  #findRoute(nodeId: string): ServerSurvey['polledAddresses'][number] | undefined {
+  #findRoute(nodeId: string): WatchedServersPoller['polledAddresses'][number] | undefined {
     const listedNode = this.store.findNode(nodeId);
-    return listedNode && this.surveyOf(nodeId)?.polledAddressOf(listedNode.node.name);
+    return listedNode && this.pollerOf(nodeId)?.polledAddressOf(listedNode.node.name);
   }
 
-  #pollViewedSurveys(): void {
+  #runViewedPollers(): void {
     clearTimeout(this.#pollTimer);
     const viewedSurveys = this.surveys.filter(({ id }) => this.#viewers.isViewingAnyWithBaseId(id));
     if (viewedSurveys.length === 0) return;
     for (const survey of viewedSurveys) void survey.poll();
     const serverCount = viewedSurveys.reduce((sum, { polledAddresses: routes }) => sum + routes.length, 0);
     this.#pollTimer = setTimeout(
-      () => this.#pollViewedSurveys(),
+      () => this.#runViewedPollers(),
       pollIntervalMs(this.#options.intervalMs?.() ?? 1000, serverCount),
     );
   }
@@ -252,7 +252,7 @@ export class AddressMonitor implements TopologySource {
     const { store } = this;
     const topologies = this.surveys.flatMap((survey) => survey.topologies());
     const previousStates = this.#namespaceStatesKey;
-    this.#namespaceStatesKey = this.podSurveys
+    this.#namespaceStatesKey = this.podPollers
       .map(({ id, listError, podCount }) => `${id} ${listError?.message} ${podCount && 1}`)
       .join();
     if (

@@ -35,7 +35,7 @@ export async function surveyServersByAddress(
   { monitor, operation }: OperationScope<AddressMonitor>,
   access: AddressEntryWithLogins,
 ): Promise<AddressTopologyPoller> {
-  const survey = await monitor.createAddressSurvey(access);
+  const survey = await monitor.createAddressPoller(access);
   operation.reportStep(text('Checking {0}', survey.name));
   try {
     throwIfCancelled(operation.signal);

@@ -16,7 +16,7 @@ import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
 import type { TopologyHealthSummary } from '../findings/diagnose-all';
 import { resolveKubeTarget, type WatchedNamespaceEntry } from '../kubernetes/kubectl';
-import type { PodSurvey } from '../kubernetes/pod-survey';
+import type { NamespacePodPoller } from '../kubernetes/pod-survey';
 import { AddressMonitor } from './address-monitor';
 
 /** A request that takes this long, and whose login plugin has printed something, is waiting for the user. */
@@ -35,9 +35,9 @@ export type PodQuery = {
 export async function surveyPodServers(
   { monitor, operation: { signal, reportStep: step } }: OperationScope<AddressMonitor>,
   query: PodQuery,
-): Promise<PodSurvey> {
+): Promise<NamespacePodPoller> {
   const target = await resolveKubeTarget(query);
-  const survey = await monitor.createPodSurvey({
+  const survey = await monitor.createPodPoller({
     ...target,
     selector: query.selector,
     readsSecrets: query.readsSecrets === true,
@@ -64,7 +64,7 @@ export async function surveyPodServers(
 export function noPodServersFailure({
   entry: { namespace, context, selector },
   podCount,
-}: PodSurvey): Failure {
+}: NamespacePodPoller): Failure {
   const namespaceLabel = context === undefined ? namespace : `${namespace} (${context})`;
   return new Failure(
     podCount === 0
@@ -83,14 +83,14 @@ export class PodTopologies {
   private constructor(
     app: Application,
     private readonly monitor: AddressMonitor,
-    private readonly survey: PodSurvey,
+    private readonly survey: NamespacePodPoller,
   ) {
     this.app = { ...app, diagnostics: new Diagnostics(monitor) };
     monitor.watch(survey);
   }
 
   /** Contacts no Docker engine. @throws Failure, also if there are no servers; Cancelled */
-  static async withSurvey<T>(
+  static async withPoller<T>(
     app: Application,
     query: PodQuery,
     operation: OperationContext,

@@ -1,5 +1,5 @@
 import { FAULT_DEFINITIONS } from '../faults/faults';
-import { CLIENT_LINGER_DURATION_MS } from '../programs/workloads/dropped-writes';
+import { READ_AFTER_CLOSE_DURATION_MS } from '../programs/workloads/dropped-writes';
 import type { DrillPlan } from './plan-drill';
 
 /** A time by which a drill has to have its result. */
@@ -43,7 +43,7 @@ export function latestFaultEndTime(
   if (maxProgramOutageMs === undefined) return safeEnd;
   return Math.max(
     safeEnd,
-    Math.min(faultAt + maxProgramOutageMs + CLIENT_LINGER_DURATION_MS, at - MIN_RECOVERY_DURATION_MS),
+    Math.min(faultAt + maxProgramOutageMs + READ_AFTER_CLOSE_DURATION_MS, at - MIN_RECOVERY_DURATION_MS),
   );
 }
 

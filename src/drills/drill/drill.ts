@@ -13,7 +13,7 @@ import { sharedContainerWarnings } from '../../topologies/node-actions/node-cons
 import type { Proposal } from '../../topologies/proposal';
 import { runOperation } from '../../topologies/run-operation';
 import { parseFaultName } from '../faults/fault-names';
-import { validateHoldMs } from '../faults/fault-options';
+import { validateHoldLimitMs } from '../faults/fault-options';
 import { faultTextsOf } from '../faults/faults';
 import { findBaselineDrill } from './compare-drills';
 import { drillComparisonDocument } from './drill-reports';
@@ -145,7 +145,7 @@ export async function proposeDrill(
     topology,
     victim,
     runbook && fault === undefined ? 'none' : parseFaultName(fault ?? 'kill'),
-    validateHoldMs(holdMs),
+    validateHoldLimitMs(holdMs),
   );
   const steps = runbook ? stepsWithScript(runbook, plan) : plan.steps;
   // The plan's steps and expectation name its victim, which is only a stand-in if the node is chosen later.

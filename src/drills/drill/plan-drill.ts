@@ -15,7 +15,7 @@ import { toNodeRef } from '../../topologies/failover/failover-plan';
 import { findBestSuccessor } from '../../topologies/failover/plan-failover';
 import { failureDetectionMs } from '../../topologies/nodes/master-status';
 import { shardOfNode } from '../../topologies/nodes/shard-roles';
-import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
+import { DEFAULT_HOLD_LIMIT_MS } from '../faults/fault-options';
 import { FAULT_DEFINITIONS, faultDisconnectsNode, faultTextsOf } from '../faults/faults';
 import { runningNodesOnSameMachine } from '../faults/requirements';
 
@@ -69,7 +69,7 @@ export function planDrill(
   fault: Fault,
   persistence: Persistence,
   nodeTimeoutMs?: number,
-  holdMs = DEFAULT_HOLD_DURATION_MS,
+  holdMs = DEFAULT_HOLD_LIMIT_MS,
 ): DrillPlan | Text {
   if (possibleFaults(node, snapshot).length === 0) return text('{0} is not running', node.name);
   const faultKind = FAULT_DEFINITIONS[fault];

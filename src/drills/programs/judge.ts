@@ -61,7 +61,7 @@ export const hasUnrecoveredWorkload = (program: ProgramWorkloadState): boolean =
   (program.locks ?? []).some(({ isTooEarlyToJudge: isDue, stuckLock: stuck }) => isDue || stuck);
 
 /** Whether it is too early to tell if some of a program's work is back. */
-export const hasWorkloadDue = (program: ProgramWorkloadState): boolean =>
+export const hasWorkloadTooEarlyToJudge = (program: ProgramWorkloadState): boolean =>
   workloadsInStates(program, 'due').length > 0 ||
   (program.locks ?? []).some(({ isTooEarlyToJudge: isDue }) => isDue);
 

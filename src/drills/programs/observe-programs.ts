@@ -17,7 +17,7 @@ import { getOrCreate } from '../../core/model/util/collections';
 import type { RedisServerAccess } from '../../core/monitor/monitor-interfaces';
 import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { type ServerTarget, withNetworkRoutesOnly } from '../../core/redis/dial';
-import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
+import { DEFAULT_HOLD_LIMIT_MS } from '../faults/fault-options';
 import type { ProgramEvidence } from './evidence';
 import { CommandRecorder } from './executed-commands';
 import { nodeUsageFromSamples, type ProgramNodeUsage } from './forwarded/program-node-usage';
@@ -276,7 +276,7 @@ export class ProgramObserver {
     const startedAt = Date.now();
     let stableSince = startedAt;
     const hasObservedProgram = this.impactsSince(at).some(wasProgramActive);
-    while (hasObservedProgram && Date.now() - startedAt < DEFAULT_HOLD_DURATION_MS && !signal.aborted) {
+    while (hasObservedProgram && Date.now() - startedAt < DEFAULT_HOLD_LIMIT_MS && !signal.aborted) {
       await sleep(SAMPLE_INTERVAL_MS);
       const gonePrograms = this.impactsSince(at, PROGRAM_SILENCE_TOLERANCE_MS).filter(
         ({ outcome }) => outcome === 'gone',

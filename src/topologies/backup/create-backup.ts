@@ -41,10 +41,10 @@ import { readUnreplicatedWrites } from '../backlog/read-unreplicated-writes';
 import {
   assertNoNewerRdbSave,
   type DumpFileLocation,
-  type RdbSaveServer,
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
   retryFailedSave,
+  type ServerToSave,
   startSimultaneousBgsaves,
   waitForBgsave,
   waitUntilNotSaving,
@@ -212,10 +212,10 @@ async function copyDumpFiles(
 ): Promise<BackupShard[]> {
   const { signal } = operation;
   const savingMasters = masters.map(
-    (node): RdbSaveServer => ({
+    (node): ServerToSave => ({
       name: node.name,
       connection: temporaryServer?.connection ?? connect?.(node) ?? openDedicatedConnection(monitor, node),
-      needsNoPause: areWritesPaused || observedRole(node) === 'replica',
+      needsNoWritePause: areWritesPaused || observedRole(node) === 'replica',
     }),
   );
   let files: DumpFileLocation[] = [];

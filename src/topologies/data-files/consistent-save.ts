@@ -17,9 +17,9 @@ import { type ConnectedServer, keyCountsByDatabase, sum } from '../nodes/keyspac
 import { awaitAllThenThrow, ConditionNotMet, waitUntil } from '../nodes/wait';
 import { pauseWrites, type WritePause } from '../write-pause/pause-writes';
 
-export interface RdbSaveServer extends ConnectedServer {
+export interface ServerToSave extends ConnectedServer {
   /** Set for a replica that is saved by itself, and for a master whose writes are paused already. */
-  readonly needsNoPause?: boolean;
+  readonly needsNoWritePause?: boolean;
 }
 
 /** A server runs one save or rewrite at a time, so a current one has to finish first. In ms. */
@@ -37,7 +37,7 @@ const FORK_TIMEOUT_MS = 1500;
  * @throws Failure, Cancelled; writes have been resumed by then
  */
 export async function startSimultaneousBgsaves(
-  masters: readonly RdbSaveServer[],
+  masters: readonly ServerToSave[],
   log: Log,
   signal: AbortSignal,
 ): Promise<{ savedKeyCounts: number[]; pausedMs: number }> {
@@ -63,11 +63,11 @@ export async function startSimultaneousBgsaves(
 
 /** Pauses writes on all masters while `action` runs, and always resumes them. */
 async function whileWritesArePaused<T>(
-  masters: readonly RdbSaveServer[],
+  masters: readonly ServerToSave[],
   log: Log,
   action: () => Promise<T>,
 ): Promise<T> {
-  const mastersToPause = masters.filter(({ needsNoPause }) => !needsNoPause);
+  const mastersToPause = masters.filter(({ needsNoWritePause }) => !needsNoWritePause);
   const pauses: WritePause[] = [];
   try {
     await awaitAllThenThrow(
@@ -93,7 +93,7 @@ function assertStillPaused(pauses: readonly WritePause[]): void {
   );
 }
 
-async function startSnapshot({ connection }: RdbSaveServer): Promise<number | ServerError> {
+async function startSnapshot({ connection }: ServerToSave): Promise<number | ServerError> {
   const [bgsaveReply, info, size] = await connection.runAllSettled(
     [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
     FORK_TIMEOUT_MS,
@@ -108,7 +108,7 @@ async function startSnapshot({ connection }: RdbSaveServer): Promise<number | Se
 
 /** Waits until a server is neither saving nor rewriting. */
 export async function waitUntilNotSaving(
-  { name, connection }: RdbSaveServer,
+  { name, connection }: ServerToSave,
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
@@ -147,7 +147,7 @@ export interface DumpFileLocation {
 }
 
 /** Where a server saves its snapshot. @throws Failure when it does not report it */
-export async function readDumpFileLocation({ name, connection }: RdbSaveServer): Promise<DumpFileLocation> {
+export async function readDumpFileLocation({ name, connection }: ServerToSave): Promise<DumpFileLocation> {
   const settingNames = ['dir', 'dbfilename', 'save'];
   const replies = await connection.runAllSettled(settingNames.map((option) => ['CONFIG', 'GET', option]));
   const [folder, file, save] = replies.map((reply) => {
@@ -164,7 +164,7 @@ export async function readDumpFileLocation({ name, connection }: RdbSaveServer):
  * @returns when it was, by the server's clock in seconds.
  * @throws Failure, Cancelled
  */
-export async function waitForBgsave(master: RdbSaveServer, signal: AbortSignal): Promise<number> {
+export async function waitForBgsave(master: ServerToSave, signal: AbortSignal): Promise<number> {
   const info = await waitForBgsaveEnd(master, signal, RDB_SAVE_TIMEOUT_MS);
   if (info.get('rdb_last_bgsave_status') === 'ok') return Number(info.get('rdb_last_save_time'));
   throw new Failure(text('{0} could not write its snapshot', master.name), {
@@ -175,11 +175,7 @@ export async function waitForBgsave(master: RdbSaveServer, signal: AbortSignal):
 }
 
 /** A server's INFO once it is writing no snapshot. */
-function waitForBgsaveEnd(
-  master: RdbSaveServer,
-  signal: AbortSignal,
-  timeoutMs: number,
-): Promise<InfoFields> {
+function waitForBgsaveEnd(master: ServerToSave, signal: AbortSignal, timeoutMs: number): Promise<InfoFields> {
   const what = text('{0}: waiting for the snapshot to be written', master.name);
   const poll = async (): Promise<InfoFields | ConditionNotMet> => {
     const info = await readPersistenceInfo(master);
@@ -191,7 +187,7 @@ function waitForBgsaveEnd(
 }
 
 /** @throws Failure when the server has saved again since, so that the file is from another moment */
-export async function assertNoNewerRdbSave(master: RdbSaveServer, writtenAt: number): Promise<void> {
+export async function assertNoNewerRdbSave(master: ServerToSave, writtenAt: number): Promise<void> {
   const info = await readPersistenceInfo(master);
   if (Number(info.get('rdb_last_save_time')) === writtenAt && info.get('rdb_bgsave_in_progress') === '0')
     return;
@@ -211,7 +207,7 @@ export async function assertNoNewerRdbSave(master: RdbSaveServer, writtenAt: num
 export async function removeDumpUnlessSavePoints(
   engine: Engine,
   containerId: string,
-  master: RdbSaveServer,
+  master: ServerToSave,
   { folder, file, hasSavePoints }: DumpFileLocation,
   log: Log,
 ): Promise<void> {
@@ -230,12 +226,12 @@ export async function removeDumpUnlessSavePoints(
 }
 
 /** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
-export async function tryStartBgsave({ connection }: RdbSaveServer): Promise<void> {
+export async function tryStartBgsave({ connection }: ServerToSave): Promise<void> {
   await connection.run(['BGSAVE']).catch(ignoreErrors(isInstanceOf(ServerError)));
 }
 
 /** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
-export const lastSaveSucceeded = async (master: RdbSaveServer): Promise<boolean> =>
+export const lastSaveSucceeded = async (master: ServerToSave): Promise<boolean> =>
   (await readPersistenceInfo(master)).get('rdb_last_bgsave_status') === 'ok';
 
 /** How long a server is asked again for a snapshot that fails. One that is being written may take longer. ms */
@@ -246,7 +242,7 @@ const SAVE_RETRY_TIMEOUT_MS = 10_000;
  * @returns whether that was necessary
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function retryFailedSave(master: RdbSaveServer): Promise<boolean> {
+export async function retryFailedSave(master: ServerToSave): Promise<boolean> {
   if (await lastSaveSucceeded(master)) return false;
   return waitUntil(
     text('{0}: waiting for the snapshot to be written', master.name),
@@ -260,5 +256,5 @@ export async function retryFailedSave(master: RdbSaveServer): Promise<boolean> {
   );
 }
 
-const readPersistenceInfo = async ({ connection }: RdbSaveServer): Promise<InfoFields> =>
+const readPersistenceInfo = async ({ connection }: ServerToSave): Promise<InfoFields> =>
   parseInfo(String(await connection.run(['INFO', 'persistence'])));

@@ -8,7 +8,7 @@ import type { RedisCommand } from '../nodes/commands';
 import { type ConnectedServer, queryInfo, sendAllOrThrow } from '../nodes/keyspace';
 import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { readConfigValues } from '../servers/node-config';
-import { RDB_SAVE_TIMEOUT_MS, type RdbSaveServer, waitUntilNotSaving } from './consistent-save';
+import { RDB_SAVE_TIMEOUT_MS, type ServerToSave, waitUntilNotSaving } from './consistent-save';
 
 const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
 
@@ -20,7 +20,7 @@ const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function compactAppendOnlyFile(
-  server: RdbSaveServer,
+  server: ServerToSave,
   pauseCommands: readonly RedisCommand[],
 ): Promise<void> {
   const { connection } = server;
@@ -88,7 +88,7 @@ export async function waitUntilPersisted(
 export async function removeAppendOnlyFile(
   engine: Engine,
   containerId: string,
-  { name, connection }: RdbSaveServer,
+  { name, connection }: ServerToSave,
 ): Promise<void> {
   const names = ['appenddirname', 'appendfilename'];
   const values = await readConfigValues(connection, ['dir', ...names]);

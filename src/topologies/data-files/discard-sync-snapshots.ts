@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/monitor-interfaces';
 import { awaitAllThenThrow } from '../nodes/wait';
 import { SERVER_ONLY_FILE_ATTRIBUTES } from '../servers/inspect-image';
-import { type RdbSaveServer, readDumpFileLocation, removeDumpUnlessSavePoints } from './consistent-save';
+import { readDumpFileLocation, removeDumpUnlessSavePoints, type ServerToSave } from './consistent-save';
 import { readRdbHeader } from './decode-snapshot';
 import { EMPTY_RDB, isRdbLeftBySync } from './sync-snapshot';
 
@@ -68,7 +68,7 @@ export async function hasLeftoverSyncRdb(
  */
 export async function removeDumpsUnlessSavePoints(
   monitor: EngineAccess,
-  servers: readonly (RdbSaveServer & { readonly containerId: string })[],
+  servers: readonly (ServerToSave & { readonly containerId: string })[],
 ): Promise<void> {
   const engine = await monitor.connect();
   await awaitAllThenThrow(

@@ -27,7 +27,7 @@ import {
   type DataFilePart,
   isSameStop,
   type StopFingerprint,
-  type StopRecord,
+  type StopPositionRecord,
   stopFingerprintOf,
 } from '../../core/model/copies/stop-record';
 import { isFailure, warnOnError } from '../../core/model/failure';
@@ -166,7 +166,7 @@ function logsNoticesToStdout({ directives }: ServerStartup): boolean {
 /** The facts about a stopped node that come from other sources than its log and its files. */
 interface StoppedNodeRecords {
   readonly records: readonly NodeShutdownRecord[];
-  readonly stopRecord: StopRecord | undefined;
+  readonly stopRecord: StopPositionRecord | undefined;
   /** Whether its files are known to lack writes. */
   readonly hasUnsavedWrites: boolean;
   /** Whether the sentinels or the cluster take the node for the master. */

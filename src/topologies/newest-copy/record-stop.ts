@@ -1,9 +1,9 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { writeShutdownRecord } from '../../core/docker/records/shutdown-records';
-import { readStopRecords, writeStopRecord } from '../../core/docker/records/stop-records';
+import { readStopPositionRecords, writeStopPositionRecord } from '../../core/docker/records/stop-records';
 import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { listDataFiles } from '../../core/model/copies/examined-copy';
-import { buildStopRecord, findStopRecord } from '../../core/model/copies/stop-record';
+import { buildStopPositionRecord, findStopPositionRecord } from '../../core/model/copies/stop-record';
 import { warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type InfoFields, parseInfo } from '../../core/model/parse/info';
@@ -77,10 +77,10 @@ async function writePosition(
   const { id: container } = requireContainer(node);
   const dataFiles = await findNodeDataFiles(engine, container, await readServerStartup(engine, container));
   const parts = info.get('aof_enabled') === '1' ? (dataFiles?.aofParts ?? []) : [];
-  const previousRecord = findStopRecord(await readStopRecords(engine), node.id, container);
-  const recordFields = buildStopRecord({ info, aofParts: parts, isKilled, previousRecord });
+  const previousRecord = findStopPositionRecord(await readStopPositionRecords(engine), node.id, container);
+  const recordFields = buildStopPositionRecord({ info, aofParts: parts, isKilled, previousRecord });
   const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
-  await writeStopRecord(engine, topology, {
+  await writeStopPositionRecord(engine, topology, {
     node: node.id,
     container,
     startedAt,

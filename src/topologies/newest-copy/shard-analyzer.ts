@@ -1,10 +1,10 @@
 import { readShutdownRecords } from '../../core/docker/records/shutdown-records';
-import { readStopRecords } from '../../core/docker/records/stop-records';
+import { readStopPositionRecords } from '../../core/docker/records/stop-records';
 import type { RecencyHints, StreamPositionLink } from '../../core/model/copies/copy';
 import { dataCopyOfRunningServer, positionLinksFromShutdown } from '../../core/model/copies/examined-copy';
 import { dataFingerprint } from '../../core/model/copies/running-copy';
 import { type NodeShutdownRecord, stoppedMasterRecordsIn } from '../../core/model/copies/shutdown-record';
-import { findStopRecord, type StopRecord } from '../../core/model/copies/stop-record';
+import { findStopPositionRecord, type StopPositionRecord } from '../../core/model/copies/stop-record';
 import { requireTopologyExists, throwIfCancelled, warnOnError } from '../../core/model/failure';
 import { joinFirstThreeNames } from '../../core/model/node-names';
 import { isPaused, isPausedOrCutOff, isRunningOrPaused } from '../../core/model/node-presence';
@@ -91,7 +91,7 @@ export class ShardAnalyzer {
   readonly #inspections = new Map<string, Promise<NodeDataInspection>>();
   readonly #keepsDataByNodeId = new Map<string, Promise<boolean>>();
   #shutdownRecords: Promise<NodeShutdownRecord[]> | undefined;
-  #stopRecords: Promise<StopRecord[]> | undefined;
+  #stopRecords: Promise<StopPositionRecord[]> | undefined;
 
   constructor(
     readonly monitor: ServerAndContainerAccess,
@@ -391,8 +391,8 @@ export class ShardAnalyzer {
     }
     const stepText = text('Reading the data of {0}', node.name);
     const inspection = await waitWithProgress(this.operation.reportStep, stepText, () => this.#inspect(node));
-    this.#stopRecords ??= monitor.connect().then(readStopRecords);
-    const stopRecord = findStopRecord(await this.#stopRecords, node.id, requireContainer(node).id);
+    this.#stopRecords ??= monitor.connect().then(readStopPositionRecords);
+    const stopRecord = findStopPositionRecord(await this.#stopRecords, node.id, requireContainer(node).id);
     const pausedOrCutOffInfo = this.#pausedOrCutOffInfos.get(node.id);
     const info = pausedOrCutOffInfo ?? this.#infos.get(node.id);
     const recordedFacts = {

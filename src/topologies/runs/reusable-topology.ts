@@ -88,7 +88,7 @@ export async function reuseOrCreateTopology(
   ]);
   const specFields = Object.entries({ ...spec, name: acceptsAnyName || spec.name }).sort();
   const engineIdentity = [engine.id, engine.respondingMachineNames, app.monitor.containerSettings()];
-  const requestDigest = digestOf([
+  const creationInputsHash = digestOf([
     app.version,
     image,
     specFields,
@@ -113,7 +113,7 @@ export async function reuseOrCreateTopology(
           topology: topology.id,
           name,
           imageId: image,
-          requestHash: requestDigest,
+          requestHash: creationInputsHash,
           initialConfigHash: setupHash,
           expiresAt,
         });
@@ -132,7 +132,7 @@ export async function reuseOrCreateTopology(
   const lacksPreferredPorts = ({ topology }: TopologyIdleMarker): boolean =>
     lacksPorts(app.monitor.store.get(topology)?.spec);
   const matchingIdleMarkers = idleMarkers
-    .filter((one) => one.requestHash === requestDigest && one.expiresAt > Date.now())
+    .filter((one) => one.requestHash === creationInputsHash && one.expiresAt > Date.now())
     .sort((a, b) => Number(lacksPreferredPorts(a)) - Number(lacksPreferredPorts(b)));
   for (const idleMarker of matchingIdleMarkers) {
     // That topology was created while the preferred ports were taken, and they are free now.

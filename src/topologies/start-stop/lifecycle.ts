@@ -9,7 +9,7 @@ import type { Engine } from '../../core/docker/engine';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { requireNetworkHolder, stopIdleNetworkHolder } from '../../core/docker/networks/shared-network';
 import { removeStalePauseAndIsolationRecords } from '../../core/docker/records/absence-records';
-import { removeDiscoveredStopRecords } from '../../core/docker/records/stop-records';
+import { removeDiscoveredStopPositionRecords } from '../../core/docker/records/stop-records';
 import {
   recordStoppedTopology,
   removeStaleStoppedTopologies,
@@ -160,7 +160,7 @@ export async function startNodes(
   const runningNodes = discoveredTopologies
     .map(dataNodes)
     .flatMap((nodes) => (nodes.every(isRunningOrPaused) ? nodes : []));
-  await removeDiscoveredStopRecords(await monitor.connect(), runningNodes);
+  await removeDiscoveredStopPositionRecords(await monitor.connect(), runningNodes);
   return remarks;
 }
 

@@ -143,7 +143,7 @@ export class MasterStopGuard {
       info = await this.#server.readInfo();
     }
     await this.#refuseLossOfMemory(info, wereWritesPaused);
-    await this.#writeStopRecord(info);
+    await this.#writeStopPositionRecord(info);
     if (this.#savedOffset && info.get('rdb_changes_since_last_save') === '0')
       info = new Map(info).set('master_repl_offset', this.#savedOffset);
     const masters = this.#analyzer.shard.nodes.filter((one) => observedRole(one) === 'master');
@@ -317,7 +317,7 @@ export class MasterStopGuard {
   }
 
   /** Records the facts that neither the master's files nor its log will show. */
-  async #writeStopRecord(info: InfoFields): Promise<void> {
+  async #writeStopPositionRecord(info: InfoFields): Promise<void> {
     const { monitor, operation } = this.scope;
     const { topology, node } = this;
     const lossAcceptedNodes = this.#nodesWithStep('giveUp');

@@ -83,7 +83,7 @@ export const removeServersCommand: CommandHandler = async (context, args) => {
   const [id] = args;
   const savedAddresses = savedAddressMonitorOf(context);
   const items = savedAddresses.surveys
-    .filter((one) => typeof id !== 'string' || one === savedAddresses.surveyOf(id))
+    .filter((one) => typeof id !== 'string' || one === savedAddresses.pollerOf(id))
     .map((one) => ({ label: one.name, id: one.id }));
   await savedAddresses.remove(
     (await pickerFor(args)(items, { placeHolder: t('Select the servers to stop watching') })).id,

@@ -5,7 +5,7 @@ import {
   listKubeContexts,
   listKubeNamespaces,
 } from '../../diagnosis/kubernetes/kubectl';
-import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
+import type { NamespacePodPoller } from '../../diagnosis/kubernetes/pod-survey';
 import { passwordSecretNamesOf, tlsSecretNamesOf } from '../../diagnosis/kubernetes/secret-sources';
 import { noPodServersFailure, type PodQuery, surveyPodServers } from '../../diagnosis/watch/watch-pods';
 import type { CommandContext, CommandHandler } from '../core/command-context';
@@ -18,7 +18,7 @@ import { savedAddressMonitorOf } from './addresses';
 /** Asks for a context and a namespace, and shows the topologies in its pods from then on. */
 export const addFromKubernetesCommand: CommandHandler = async (context) => {
   const savedAddresses = savedAddressMonitorOf(context);
-  const surveyPods = (query: PodQuery): Promise<PodSurvey> =>
+  const surveyPods = (query: PodQuery): Promise<NamespacePodPoller> =>
     withNotificationProgress(context.log, t('Add from Kubernetes'), true, (operation) =>
       surveyPodServers({ monitor: savedAddresses, operation }, query),
     );
@@ -71,7 +71,7 @@ async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
 }
 
 /** Asks whether the pods' Secrets may be read, but only if a server needs them. @throws Cancelled */
-async function askToReadSecrets({ polledAddresses }: PodSurvey): Promise<boolean> {
+async function askToReadSecrets({ polledAddresses }: NamespacePodPoller): Promise<boolean> {
   const lockedRoutes = polledAddresses.filter(
     ({ pollResult }) => pollResult.kind === 'notAsked' && pollResult.reason === 'noConsent',
   );

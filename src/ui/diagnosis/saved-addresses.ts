@@ -6,7 +6,7 @@ import { parseJson } from '../../core/model/util/json';
 import type { WatchedAddressEntry } from '../../diagnosis/addresses/address-entry';
 import type { AddressTopologyPoller } from '../../diagnosis/addresses/address-survey';
 import type { WatchedNamespaceEntry } from '../../diagnosis/kubernetes/kubectl';
-import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
+import type { NamespacePodPoller } from '../../diagnosis/kubernetes/pod-survey';
 import { AddressMonitor, type SavedAddressEntry } from '../../diagnosis/watch/address-monitor';
 import { settings } from '../core/settings';
 
@@ -87,7 +87,7 @@ export class SavedAddressMonitor extends AddressMonitor {
     this.watch(survey);
   }
 
-  async addNamespace(survey: PodSurvey): Promise<void> {
+  async addNamespace(survey: NamespacePodPoller): Promise<void> {
     await this.relistTopologies();
     await this.#storage.workspaceState.update(NAMESPACES_KEY, {
       ...readSavedNamespaces(this.#storage),

@@ -65,7 +65,7 @@ export const showNodeLogsCommand: CommandHandler = async (baseContext, args) => 
   if (
     typeof id === 'string'
       ? baseContext.engineSessions.watchedAddressSessionOf(id)
-      : addressMonitorOf(baseContext.engineSessions)?.podSurveys.length
+      : addressMonitorOf(baseContext.engineSessions)?.podPollers.length
   )
     return baseContext.followLogs((await pickNodeToRead(baseContext, args, prompt)).node.id);
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'logs');

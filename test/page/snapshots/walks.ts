@@ -30,7 +30,7 @@ export const USUAL_ACCESS: ClientAccess = {
   host: {
     canConnect: 'yes',
     wasConnectionTried: true,
-    seedAddress: text('if it asks the sentinels for the master'),
+    howToConnect: text('if it asks the sentinels for the master'),
   },
   container: { canConnect: 'yes', wasConnectionTried: false },
   remote: {

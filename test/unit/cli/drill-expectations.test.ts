@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { parseDurationMs } from '../../../src/cli/core/options';
 import { drillExpectationsOf, drillJunitReport } from '../../../src/cli/drills/drill-expectations';
-import { faultHoldMsOf } from '../../../src/cli/drills/drill-verdict';
+import { holdLimitMsOf } from '../../../src/cli/drills/drill-verdict';
 import type { DrillClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
 import type { ClientProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
-import { validateHoldMs } from '../../../src/drills/faults/fault-options';
+import { validateHoldLimitMs } from '../../../src/drills/faults/fault-options';
 
 const impact = (forMs: number, lost: number | undefined): DrillClientImpact => ({
   master: 'shop-1',
@@ -125,9 +125,9 @@ test('JUnit has one case for each program, which only passes if the program surv
 });
 
 test('a fault is held for as long as programs may take, within its limit', () => {
-  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => faultHoldMsOf({ maxProgramOutage }));
-  expect(limits.map(validateHoldMs)).toEqual([20_000, 60_000, 600_000]);
-  expect(validateHoldMs(faultHoldMsOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
+  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => holdLimitMsOf({ maxProgramOutage }));
+  expect(limits.map(validateHoldLimitMs)).toEqual([20_000, 60_000, 600_000]);
+  expect(validateHoldLimitMs(holdLimitMsOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
   for (const wrong of [-1, 2 ** 31, Number.NaN, '5s', null])
-    expect(() => validateHoldMs(wrong)).toThrow('between 0 and 10 min');
+    expect(() => validateHoldLimitMs(wrong)).toThrow('between 0 and 10 min');
 });

@@ -127,7 +127,7 @@ export function nextStart(
             writable: true,
           })),
         },
-        dnsLookup: {
+        masterDnsLookup: {
           name: 'master',
           at: 1,
           wouldBlock: options.doLookupsBlock === 'unknown' ? undefined : (options.doLookupsBlock ?? false),

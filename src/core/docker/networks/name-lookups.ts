@@ -50,7 +50,7 @@ else timeout ${TILT_SECONDS} bash -c ': <"/dev/udp/$0/9"' "stopped-$1"; fi`;
  * the question on to another DNS server. Undefined if that cannot be tried in this image.
  * @throws Failure
  */
-export async function wouldDnsLookupBlock(
+export async function wouldStoppedHostLookupBlock(
   engine: Engine,
   id: string,
   name: string,

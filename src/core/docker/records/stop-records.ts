@@ -1,9 +1,9 @@
 /** Keeps the records of core/model/copies/stop-record.ts in the labels of empty volumes. */
 
-import type { StopRecord } from '../../model/copies/stop-record';
+import type { StopPositionRecord } from '../../model/copies/stop-record';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { LABEL } from '../../stored/labels';
-import { isStopRecord } from '../../stored/stop-record';
+import { isStopPositionRecord } from '../../stored/stop-record';
 import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
@@ -15,10 +15,10 @@ import {
 } from './record-volumes';
 
 /** Replaces the earlier record about that node. @throws Failure */
-export const writeStopRecord = (
+export const writeStopPositionRecord = (
   engine: Engine,
   topology: TopologySnapshot,
-  record: StopRecord,
+  record: StopPositionRecord,
 ): Promise<void> =>
   writeRecordVolume(engine, topology, recordVolumeNameFor('position', record.node), {
     kind: 'position',
@@ -26,8 +26,8 @@ export const writeStopRecord = (
   });
 
 /** The records of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
-export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
-  return (await readRecordsInVolumes(engine)).filter(isStopRecord);
+export async function readStopPositionRecords(engine: Engine): Promise<StopPositionRecord[]> {
+  return (await readRecordsInVolumes(engine)).filter(isStopPositionRecord);
 }
 
 /**
@@ -35,14 +35,14 @@ export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
  * own nodes go with their topology.
  * @throws Failure
  */
-export async function removeDiscoveredStopRecords(
+export async function removeDiscoveredStopPositionRecords(
   engine: Engine,
   nodes: readonly NodeSnapshot[],
 ): Promise<void> {
   const records = (await listRecordVolumes(engine))
     .filter(({ labels }) => labels[LABEL.topology] === undefined)
     .map(({ record }) => record)
-    .filter(isStopRecord);
+    .filter(isStopPositionRecord);
   const rows = records.length > 0 ? await listAllContainers(engine) : [];
   for (const record of records)
     if (

@@ -20,7 +20,7 @@ import {
   isDataUnchangedSinceStart,
   withLoadedBounds,
 } from './running-copy';
-import { boundsFromStopRecord, type DataFilePart, type StopRecord } from './stop-record';
+import { boundsFromStopPositionRecord, type DataFilePart, type StopPositionRecord } from './stop-record';
 
 /** The files that a server would load. Paths are those in its container. */
 export interface DataFiles {
@@ -46,7 +46,7 @@ export const listDataFiles = (files: DataFiles | undefined): readonly DataFilePa
 export interface DataCopyEvidence {
   readonly files: DataFiles | undefined;
   readonly loggedHistory: DataHistory | undefined;
-  readonly stopRecord: StopRecord | undefined;
+  readonly stopRecord: StopPositionRecord | undefined;
 }
 
 const linksIn = ({ loggedHistory: history, stopRecord }: DataCopyEvidence): StreamPositionLink[] => [
@@ -59,7 +59,9 @@ export function dataCopyOfRunningServer(info: InfoFields, evidence: DataCopyEvid
   const { files, loggedHistory: history, stopRecord } = evidence;
   const isAppendOnly = files?.kind === 'aof' && isAofCurrent(info);
   const isAofFlushed = isAppendOnly && info.get('aof_buffer_length') === '0';
-  const recordedBounds = isAppendOnly ? boundsFromStopRecord(stopRecord, files.aofParts) : NO_STREAM_BOUNDS;
+  const recordedBounds = isAppendOnly
+    ? boundsFromStopPositionRecord(stopRecord, files.aofParts)
+    : NO_STREAM_BOUNDS;
   const loggedBounds = history && hasNeverReplicated(info) ? history.loadedBounds : NO_STREAM_BOUNDS;
   const copy = withLoadedBounds(dataCopyFromInfo(info), info, {
     reaches: [...recordedBounds.reaches, ...loggedBounds.reaches],
@@ -113,7 +115,7 @@ export function dataCopyOfStoppedServer(exit: ServerExit, evidence: DataCopyEvid
   const { kind, at, wasMaster, wasEmptied } = exit;
   const { files, loggedHistory: history, stopRecord } = evidence;
   const rdbPositions = files?.position ? [files.position] : [];
-  const recordedBounds = boundsFromStopRecord(stopRecord, files?.aofParts ?? []);
+  const recordedBounds = boundsFromStopPositionRecord(stopRecord, files?.aofParts ?? []);
   const loggedBounds =
     history && kind !== 'stale' && filesMatchLog(exit, files, history) ? history : NO_STREAM_BOUNDS;
   const isBlankSnapshot = files?.kind === 'rdb' && files.content === 'blank';

@@ -30,7 +30,7 @@ export interface StopFingerprint {
 }
 
 /** Once the node has run again or its files have changed, only the bounds and links are still of use. */
-export interface StopRecord extends StreamBounds, StopFingerprint {
+export interface StopPositionRecord extends StreamBounds, StopFingerprint {
   readonly node: string;
   readonly container: string;
   readonly wasMaster: boolean;
@@ -55,16 +55,16 @@ const areSameFiles = (a: readonly DataFilePart[], b: readonly DataFilePart[]): b
   a.length === b.length && a.every((part, i) => isSamePart(part, b[i]));
 
 /** The latest record about a node. The id of a discovered one can change while it is stopped, so its container counts too. */
-export const findStopRecord = (
-  records: readonly StopRecord[],
+export const findStopPositionRecord = (
+  records: readonly StopPositionRecord[],
   node: string,
   container: string,
-): StopRecord | undefined =>
+): StopPositionRecord | undefined =>
   records
     .filter((record) => record.node === node || record.container === container)
     .sort((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt))[0];
 
-export const stopFingerprintOf = ({ startedAt, files, parts }: StopRecord): StopFingerprint => ({
+export const stopFingerprintOf = ({ startedAt, files, parts }: StopPositionRecord): StopFingerprint => ({
   startedAt,
   files: files ?? (parts.length > 0 ? parts : undefined),
 });
@@ -90,8 +90,8 @@ export function isSameStop(
  * file. Before it can load other data, as in a full synchronization, it has to write a new base part (aof.c,
  * `startAppendOnly`).
  */
-export function boundsFromStopRecord(
-  record: StopRecord | undefined,
+export function boundsFromStopPositionRecord(
+  record: StopPositionRecord | undefined,
   parts: readonly DataFilePart[],
 ): StreamBounds {
   if (!record) return NO_STREAM_BOUNDS;
@@ -109,7 +109,7 @@ export interface StopObservation {
   /** Its append-only file, after it has exited. */
   readonly aofParts: readonly DataFilePart[];
   readonly isKilled: boolean;
-  readonly previousRecord: StopRecord | undefined;
+  readonly previousRecord: StopPositionRecord | undefined;
 }
 
 /** By how many bytes an append-only file is larger than a reply to INFO said. Negative if it lacks some. */
@@ -121,15 +121,15 @@ function aofGrowthSince(info: StopObservation['info'], parts: readonly DataFileP
   return parts.reduce((sum, part) => sum + part.bytes, 0) - expectedBytes;
 }
 
-export function buildStopRecord(
+export function buildStopPositionRecord(
   observation: StopObservation,
-): Omit<StopRecord, 'node' | 'container' | keyof StopFingerprint> {
+): Omit<StopPositionRecord, 'node' | 'container' | keyof StopFingerprint> {
   const { info, aofParts: parts, isKilled, previousRecord } = observation;
   const inMemoryCopy = dataCopyFromInfo(info);
   const [position] = inMemoryCopy.endsAt;
   const isMaster = info.get('role') === 'master';
   const stillValidBounds = isAofCurrent(info)
-    ? boundsFromStopRecord(previousRecord, parts)
+    ? boundsFromStopPositionRecord(previousRecord, parts)
     : NO_STREAM_BOUNDS;
   const copy = withLoadedBounds(inMemoryCopy, info, stillValidBounds);
   const links = [...(previousRecord?.links ?? []), ...copy.positionLinks];

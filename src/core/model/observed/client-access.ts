@@ -40,8 +40,8 @@ export interface ClientAccessVerdict {
   readonly wasConnectionTried: boolean;
   /** Why not, or the limits of a yes. */
   readonly reason?: Text | undefined;
-  /** The address at which the client connects first, for a yes without limits. */
-  readonly seedAddress?: Text | undefined;
+  /** For a yes without limits: the first address, or what the client must be able to do. */
+  readonly howToConnect?: Text | undefined;
   /** Set for a no if nothing suggests that a client is meant to be there. */
   readonly isIntentionallyClosed?: boolean | undefined;
   readonly suggestedFix?: ClientAccessFix | undefined;

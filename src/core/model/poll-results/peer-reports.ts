@@ -10,7 +10,7 @@ import type {
   TopologySnapshot,
 } from '../snapshot';
 import { memoizeByObject } from '../util/collections';
-import { changedKubernetesSecretOf, deniesUsAccess } from './refusals';
+import { deniesUsAccess, secretChangedSincePodStartOf } from './refusals';
 
 /** What a server says about another one. */
 export interface PeerReport {
@@ -110,7 +110,8 @@ export const allPeerReports = memoizeByObject((nodes: readonly NodeSnapshot[]) =
 
 /** What the others say about a node that was not asked. Undefined for other nodes, and if nobody mentions it. */
 export function peerReportOn(node: NodeSnapshot, { nodes }: TopologySnapshot): PeerReport | undefined {
-  if (node.pollResult.kind !== 'notAsked' || changedKubernetesSecretOf(node) !== undefined) return undefined;
+  if (node.pollResult.kind !== 'notAsked' || secretChangedSincePodStartOf(node) !== undefined)
+    return undefined;
   const report = bestPeerReport(
     allPeerReports(nodes).filter(({ ip, port }) => isNodeAtAddress(node, ip, port)),
   );

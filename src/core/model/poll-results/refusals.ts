@@ -30,5 +30,5 @@ export const deniesUsAccess = (node: NodeSnapshot | undefined): boolean =>
  * The Secret whose password a pod's server rejects, because it was changed after the pod had started. Pods that have
  * restarted since are locked out as we are, so what they report about this one says nothing.
  */
-export const changedKubernetesSecretOf = ({ pollResult }: NodeSnapshot): string | undefined =>
+export const secretChangedSincePodStartOf = ({ pollResult }: NodeSnapshot): string | undefined =>
   pollResult.kind === 'notAsked' ? pollResult.changedSecret : undefined;

@@ -31,7 +31,7 @@ import { sortedClusterMembersIn } from '../../repair-plans/cluster';
 import { isClusterUnformed } from '../../repair-plans/create-cluster';
 import { replicasIn } from '../../roles';
 import { defineRule, type RuleMatchDraft } from '../define-rule';
-import { adviseCheckingRemoteMachine, withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
+import { adviseCheckingRemoteMachine, makeTakeoverOptInIfMasterOutsideEngine } from '../nodes-outside-engine';
 
 export const MASTER_MAJORITY_EXPLANATION = text(
   'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
@@ -217,7 +217,7 @@ export const lostMajorityRule = defineRule({
       why: MASTER_MAJORITY_EXPLANATION,
       nodes: nodeIdsOf(downNodes),
       evidence: members.slice(0, 1).flatMap(({ node }) => downVoters.map((p) => peerEvidenceLine(node, p))),
-      ...withholdRepairIfMasterOutsideEngine(
+      ...makeTakeoverOptInIfMasterOutsideEngine(
         downNodes,
         replicasOfDownMasters.length > 0
           ? { kind: 'takeOver', replicas: replicasOfDownMasters.map(({ node }) => node.id) }

@@ -26,7 +26,7 @@ import {
   viewSignatureOf,
 } from '../../cluster-views';
 import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
-import { withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
+import { makeTakeoverOptInIfMasterOutsideEngine } from '../nodes-outside-engine';
 import {
   findLostMasterMajority,
   hasPeerNoContainerOrPod,
@@ -69,7 +69,7 @@ function matchDownOwner(
     why: text('Keys in these slots cannot be read or written.'),
     nodes: node ? [node.id] : [],
     evidence: peerEvidenceLinesAbout(peer.id, members).slice(0, 6),
-    ...withholdRepairIfMasterOutsideEngine([node], remedyForDownOwner(node, replicas), snapshot),
+    ...makeTakeoverOptInIfMasterOutsideEngine([node], remedyForDownOwner(node, replicas), snapshot),
     symptoms: ['refuses-all'],
   };
 }

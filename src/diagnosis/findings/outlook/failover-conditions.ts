@@ -1,7 +1,7 @@
 import { awaitsFirstPollResults } from '../../../core/model/health/node-health';
 import { observedPartitionOf } from '../../../core/model/health/sides';
 import { awaitsManualSetup } from '../../../core/model/manual-mode';
-import { changedKubernetesSecretOf } from '../../../core/model/poll-results/refusals';
+import { secretChangedSincePodStartOf } from '../../../core/model/poll-results/refusals';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
 import { SLOT_COUNT } from '../../../core/model/slot-ranges';
@@ -70,7 +70,7 @@ function evaluateCondition(
   findings: readonly Finding[],
   pendingIds: readonly string[],
 ): FailoverCondition {
-  if (snapshot.nodes.some(changedKubernetesSecretOf))
+  if (snapshot.nodes.some(secretChangedSincePodStartOf))
     return {
       id,
       description: what,

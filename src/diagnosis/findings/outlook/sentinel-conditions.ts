@@ -351,7 +351,7 @@ const sentinelCommandsCondition: FailoverConditionDefinition = {
  * IP address, or if a lookup was seen to end at once.
  */
 function mayLookupBlock({ evidence }: NodeSnapshot, reportedHost: string): boolean {
-  const { dnsLookup: lookup, mayHideHostnames = false } = evidence ?? {};
+  const { masterDnsLookup: lookup, mayHideHostnames = false } = evidence ?? {};
   if (!lookup) return mayHideHostnames || !isIpAddress(reportedHost);
   return !isIpAddress(lookup.name) && lookup.wouldBlock !== false;
 }
@@ -363,7 +363,7 @@ const hostnamesCondition: FailoverConditionDefinition = {
   check: (snapshot) =>
     notCheckedOutcomeIfAny(
       sentinelsWhere(snapshot, ({ node }) =>
-        Boolean(node.evidence?.dnsLookup?.isGuess && node.evidence.dnsLookup.wouldBlock),
+        Boolean(node.evidence?.masterDnsLookup?.isGuess && node.evidence.masterDnsLookup.wouldBlock),
       ),
       (names) =>
         text(

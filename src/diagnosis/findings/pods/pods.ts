@@ -3,7 +3,7 @@ import { topologyHealth } from '../../../core/model/health/topology-health';
 import { maskSecrets } from '../../../core/model/mask';
 import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { shortPodStatus } from '../../../core/model/observed/pod-facts';
-import { changedKubernetesSecretOf } from '../../../core/model/poll-results/refusals';
+import { secretChangedSincePodStartOf } from '../../../core/model/poll-results/refusals';
 import { inferredEvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfUnresponsiveNodes } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
@@ -84,7 +84,7 @@ const CHANGED_PASSWORD_SYMPTOMS: SymptomList = [
 function adviseOnPodAccess(node: PodNode): Text {
   const { pollResult, pod } = node;
   const reason = pollResult.kind === 'notAsked' ? pollResult.reason : undefined;
-  const changedSecret = changedKubernetesSecretOf(node);
+  const changedSecret = secretChangedSincePodStartOf(node);
   if (changedSecret !== undefined)
     return text(
       'Put the old password back into the Secret {0}, or restart these pods, the replicas first. Until then, a pod that restarts gets another password than the others.',
@@ -112,7 +112,7 @@ function adviseOnPodAccess(node: PodNode): Text {
 }
 
 function describeUnqueriedPods(podNodes: readonly [PodNode, ...PodNode[]]): Text {
-  const changedSecret = changedKubernetesSecretOf(podNodes[0]);
+  const changedSecret = secretChangedSincePodStartOf(podNodes[0]);
   return changedSecret === undefined
     ? text(
         '{0} could not be queried: {1}',
@@ -135,7 +135,7 @@ export const podNotCheckedRule = defineRule({
   find: ({ nodes }) =>
     groupBy(
       podNodesOf(nodes).filter(({ pollResult }) => pollResult.kind === 'notAsked'),
-      (node) => `${describeWhyNotPolled(node)?.key} ${changedKubernetesSecretOf(node)}`,
+      (node) => `${describeWhyNotPolled(node)?.key} ${secretChangedSincePodStartOf(node)}`,
     ).map((podNodes) => ({
       what: describeUnqueriedPods(podNodes),
       why: text('Its pod is running, but whether its server works is not known.'),
@@ -148,7 +148,7 @@ export const podNotCheckedRule = defineRule({
             : [],
         ),
       remedy: adviseOnPodAccess(podNodes[0]),
-      ...(changedKubernetesSecretOf(podNodes[0]) !== undefined && { symptoms: CHANGED_PASSWORD_SYMPTOMS }),
+      ...(secretChangedSincePodStartOf(podNodes[0]) !== undefined && { symptoms: CHANGED_PASSWORD_SYMPTOMS }),
     })),
 });
 

@@ -90,7 +90,7 @@ export const slowDnsLookupsRule = defineRule({
       ...replicasIn(snapshot).map(({ node }) => ({ node, master: masterOf(node, snapshot) })),
     ];
     const blockedLookups = resolvingNodes.flatMap(({ node, master }) => {
-      const { name = '', wouldBlock: blocks, isGuess } = node.evidence?.dnsLookup ?? {};
+      const { name = '', wouldBlock: blocks, isGuess } = node.evidence?.masterDnsLookup ?? {};
       // A container's name stops resolving when it stops, unlike db.example.com.
       // If the master has stopped already, `unresolved-name` reports that.
       const wouldStopResolving =

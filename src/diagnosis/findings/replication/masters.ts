@@ -34,7 +34,7 @@ import { boundAddresses, LINK_CHECK_INPUTS } from '../../links/link-ends';
 import { reachableMasterRef } from '../../repair-plans/repair-plan';
 import { mastersIn, replicasIn, soleMasterOf } from '../../roles';
 import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
-import { withholdRepairIfMasterOutsideEngine } from '../nodes-outside-engine';
+import { makeTakeoverOptInIfMasterOutsideEngine } from '../nodes-outside-engine';
 import { monitoredMasterEvidenceLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 import { adviseOnStalledFailover, stalledFailoverEvidence } from '../sentinel/stalled-failover';
 import { brokenReplicationLinksIn, isReplicaInLoop } from './replication-links';
@@ -154,7 +154,11 @@ export const noMasterRule = defineRule({
         ),
         ...stalledFailoverEvidence(snapshot),
       ],
-      ...withholdRepairIfMasterOutsideEngine(masters, remedyForNoMaster(snapshot, nodesWithData), snapshot),
+      ...makeTakeoverOptInIfMasterOutsideEngine(
+        masters,
+        remedyForNoMaster(snapshot, nodesWithData),
+        snapshot,
+      ),
       symptoms: replicas.some(({ replication }) => replication.priority !== 0) ? ['no-candidate'] : [],
     };
   },

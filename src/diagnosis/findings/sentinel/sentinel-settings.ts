@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../core/model/format';
 import { joinNames } from '../../../core/model/node-names';
 import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence/sentinel';
-import { changedKubernetesSecretOf } from '../../../core/model/poll-results/refusals';
+import { secretChangedSincePodStartOf } from '../../../core/model/poll-results/refusals';
 import type { Repair } from '../../../core/model/rules/remedy';
 import { nodeIdsOf, quotedEvidenceLine, remedyForDownNodes } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
@@ -171,7 +171,7 @@ export const noQuorumRule = defineRule({
       ({ view }) => view.ckquorumReply.startsWith('NOQUORUM') && !isQuorumTooLarge(view),
     );
     const [first] = withoutQuorum;
-    if (!first || snapshot.nodes.some(changedKubernetesSecretOf)) return [];
+    if (!first || snapshot.nodes.some(secretChangedSincePodStartOf)) return [];
     return {
       subjectKey: 'sentinels',
       what: text('Too few sentinels are available to agree on a failover'),

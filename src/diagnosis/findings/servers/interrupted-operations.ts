@@ -1,7 +1,7 @@
 /** Rules for the leftovers of our own operations that were interrupted, or could not safely finish. */
 
 import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
-import type { LeftoverContainer } from '../../../core/model/observed/evidence/engine';
+import type { InterruptedRecreationContainer } from '../../../core/model/observed/evidence/engine';
 import { PROMOTION_BLOCK_VALUES } from '../../../core/model/observed/promotion-block';
 import { quoteShellArg } from '../../../core/model/quoting';
 import {
@@ -97,11 +97,15 @@ export const containerSetAsideRule = defineRule({
   reportAfterMs: 15_000,
   find: matchEachNode(
     (node) =>
-      node.evidence?.leftoverContainer && matchLeftoverContainer(node, node.evidence.leftoverContainer),
+      node.evidence?.interruptedRecreationContainer &&
+      matchInterruptedRecreationContainer(node, node.evidence.interruptedRecreationContainer),
   ),
 });
 
-function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer): NodeMatchDraft {
+function matchInterruptedRecreationContainer(
+  node: NodeSnapshot,
+  leftover: InterruptedRecreationContainer,
+): NodeMatchDraft {
   const commonFields = {
     evidence: [inferredEvidenceLine(node, `container ${leftover.name}: ${leftover.status}`)],
     remedy: { kind: 'settleContainers', nodes: [node.id] },

@@ -33,7 +33,7 @@ import {
 
 /** The programs whose connections pass through us during a drill. */
 export class ForwardedProgramsObserver implements DrillProgramObserver {
-  readonly requiredStableMs = 0;
+  readonly recoveryConfirmationMs = 0;
 
   constructor(
     private readonly traffic: TrafficLog,
@@ -71,8 +71,8 @@ export class ForwardedProgramsObserver implements DrillProgramObserver {
     this.traffic.beginFault(this.plan.victim.name, Date.now(), this.plan.fault);
   }
 
-  beforeUndoingFault(hadTimeToMove: boolean): void {
-    endFaultForPrograms(this.traffic, Date.now(), hadTimeToMove);
+  beforeUndoingFault(hadTimeToReconnect: boolean): void {
+    endFaultForPrograms(this.traffic, Date.now(), hadTimeToReconnect);
   }
 
   async beforeJudging(): Promise<void> {
@@ -135,7 +135,7 @@ export class EndpointProgramsObserver extends ForwardedProgramsObserver {
 
 /** The user's programs during a drill, as the nodes list them. */
 class SampledProgramsObserver extends ProgramObserver implements DrillProgramObserver {
-  readonly requiredStableMs = RECOVERY_STABLE_DURATION_MS;
+  readonly recoveryConfirmationMs = RECOVERY_STABLE_DURATION_MS;
   /** The masters that the fault affects. */
   readonly #affectedMasters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
@@ -170,14 +170,14 @@ class SampledProgramsObserver extends ProgramObserver implements DrillProgramObs
     this.beginFault(this.#affectedMasters.map(({ name }) => name));
   }
 
-  beforeUndoingFault(hadTimeToMove: boolean): void {
-    this.endFault(this.#faultAt ?? Date.now(), hadTimeToMove);
+  beforeUndoingFault(hadTimeToReconnect: boolean): void {
+    this.endFault(this.#faultAt ?? Date.now(), hadTimeToReconnect);
   }
 
-  evidence(countsShortPauses: boolean): ProgramEvidence[] {
+  evidence(treatsShortPauseAsOutage: boolean): ProgramEvidence[] {
     const allEvidence = this.evidenceSince(
       this.#faultAt ?? Date.now(),
-      countsShortPauses ? PROGRAM_SILENCE_TOLERANCE_MS : undefined,
+      treatsShortPauseAsOutage ? PROGRAM_SILENCE_TOLERANCE_MS : undefined,
     );
     // Only a master that continues can still answer.
     return faultSilencesNode(this.plan.fault)

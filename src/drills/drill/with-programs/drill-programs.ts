@@ -4,12 +4,12 @@ import type { ClientProgramImpact } from '../../../core/model/observed/program-i
 import type { OperationContext } from '../../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { cancelableDelay } from '../../../core/wait';
-import { DEFAULT_HOLD_DURATION_MS } from '../../faults/fault-options';
+import { DEFAULT_HOLD_LIMIT_MS } from '../../faults/fault-options';
 import { clientStackTitleOf } from '../../programs/advice/catalog';
 import type { ProgramEvidence } from '../../programs/evidence';
 import type { ProgramNodeUsage } from '../../programs/forwarded/program-node-usage';
 import { excuseWorkloadsTakenOver } from '../../programs/handovers';
-import { hasUnrecoveredWorkload, hasWorkloadDue, judgeProgram } from '../../programs/judge';
+import { hasUnrecoveredWorkload, hasWorkloadTooEarlyToJudge, judgeProgram } from '../../programs/judge';
 import { mayBeSameProgram, programIdentityKey } from '../../programs/program-identity';
 import {
   compareImpactsWorstFirst,
@@ -17,7 +17,7 @@ import {
   wasProgramActive,
 } from '../../programs/program-impact';
 import { BASELINE_DURATION_MS, MAX_OVERDUE_DURATION_MS } from '../../programs/workloads/arrival-times';
-import { CLIENT_LINGER_DURATION_MS } from '../../programs/workloads/dropped-writes';
+import { READ_AFTER_CLOSE_DURATION_MS } from '../../programs/workloads/dropped-writes';
 import {
   DRILL_CLEANUP_DURATION_MS,
   type DrillDeadline,
@@ -41,7 +41,7 @@ export type ObservedFaultPlan = Pick<DrillPlan, 'victim' | 'holdMs'> &
 /** One way to see what programs do during a drill. */
 export interface DrillProgramObserver {
   /** How long programs must seem to work before the observer can be sure, ms. */
-  readonly requiredStableMs: number;
+  readonly recoveryConfirmationMs: number;
   /** Whether it has seen a replica take over. */
   readonly hasFailedOver: boolean;
   start(): Promise<void>;
@@ -50,14 +50,14 @@ export interface DrillProgramObserver {
   /** Whether it is too early to tell which work is regular. */
   needsLongerBaseline(): boolean;
   beforeFault(): Promise<void>;
-  /** @param hadTimeToMove whether programs have had their time to move */
-  beforeUndoingFault(hadTimeToMove: boolean): void;
+  /** @param hadTimeToReconnect whether programs have had their time to move */
+  beforeUndoingFault(hadTimeToReconnect: boolean): void;
   /** Asks the servers for what the traffic does not show. */
   beforeJudging?(): Promise<void>;
   /**
-   * @param countsShortPauses whether a short pause should count as a break, because there is time to wait for its end
+   * @param treatsShortPauseAsOutage whether a short pause should count as a break, because there is time to wait for its end
    */
-  evidence(countsShortPauses: boolean): ProgramEvidence[];
+  evidence(treatsShortPauseAsOutage: boolean): ProgramEvidence[];
   nodeUsage(): ProgramNodeUsage[];
   stop(): void;
 }
@@ -92,7 +92,7 @@ export class DrillProgramWatcher {
   readonly #options: ProgramWatchOptions;
   #hasHoldBegun = false;
   /** Whether programs have had their time to move. */
-  #hadTimeToMove = false;
+  #hadTimeToReconnect = false;
   /** The programs that had not moved when the fault had to be undone early. Their return proves nothing. */
   #programsNotMovedAtUndo: readonly ProgramEvidence[] = [];
 
@@ -150,15 +150,17 @@ export class DrillProgramWatcher {
       heldMs >= holdMs
         ? []
         : allEvidence.filter((one) => one.mayBeReconnecting || hasUnrecoveredWorkload(one));
-    this.#hadTimeToMove = movingPrograms.length === 0;
+    this.#hadTimeToReconnect = movingPrograms.length === 0;
     if (Date.now() >= latestFaultEndTime(deadline, this.#plan, faultAt)) {
       this.#programsNotMovedAtUndo = movingPrograms;
       return undefined;
     }
     // If the master continued now, nobody could tell whether those that have just left still get its replies.
-    const mayLinger = holdMs > 0 && heldMs < holdMs + CLIENT_LINGER_DURATION_MS;
+    const mayReadAfterClose = holdMs > 0 && heldMs < holdMs + READ_AFTER_CLOSE_DURATION_MS;
     const names = programNamesOf(
-      allEvidence.filter((one) => movingPrograms.includes(one) || (mayLinger && one.mayReadOldConnection)),
+      allEvidence.filter(
+        (one) => movingPrograms.includes(one) || (mayReadAfterClose && one.mayReadOldConnection),
+      ),
     );
     if (names) return text('Waiting for your programs to move to the new master: {0}', names);
     return heldMs < watchMs ? WATCHING_STATUS : undefined;
@@ -175,7 +177,7 @@ export class DrillProgramWatcher {
       !this.#hasHoldBegun &&
       this.#observers.some((one) => one.hasFailedOver);
     if (isHoldMissed) this.#programsNotMovedAtUndo = this.#collectEvidence().filter(hasUnrecoveredWorkload);
-    for (const observer of this.#observers) observer.beforeUndoingFault(this.#hadTimeToMove);
+    for (const observer of this.#observers) observer.beforeUndoingFault(this.#hadTimeToReconnect);
   }
 
   /**
@@ -214,9 +216,9 @@ export class DrillProgramWatcher {
     for (const observer of this.#observers) observer.stop();
   }
 
-  #collectEvidence(countsShortPauses = false): ProgramEvidence[] {
+  #collectEvidence(treatsShortPauseAsOutage = false): ProgramEvidence[] {
     return excuseWorkloadsTakenOver(
-      this.#observers.flatMap((observer) => observer.evidence(countsShortPauses)),
+      this.#observers.flatMap((observer) => observer.evidence(treatsShortPauseAsOutage)),
     );
   }
 
@@ -228,10 +230,10 @@ export class DrillProgramWatcher {
     const watchEnd = this.#hasHoldBegun ? startedAt : startedAt + watchMs;
     const limitMs = Math.max(
       RETURN_GRACE_MS,
-      this.#hadTimeToMove ? Math.min(holdMs, DEFAULT_HOLD_DURATION_MS) : holdMs,
+      this.#hadTimeToReconnect ? Math.min(holdMs, DEFAULT_HOLD_LIMIT_MS) : holdMs,
     );
     const lastMoment = (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_CLEANUP_DURATION_MS;
-    const stableMs = Math.max(...this.#observers.map((observer) => observer.requiredStableMs));
+    const stableMs = Math.max(...this.#observers.map((observer) => observer.recoveryConfirmationMs));
     for (let stableSince = startedAt; ; await sleep(100)) {
       const allEvidence = this.#collectEvidence(true);
       const now = Date.now();
@@ -239,8 +241,8 @@ export class DrillProgramWatcher {
       const laggingPrograms = allEvidence.filter(
         (one) => hasUnrecoveredWorkload(one) || one.mainCommandIfIdle !== undefined,
       );
-      const programsWithWorkloadDue = allEvidence.filter(hasWorkloadDue);
-      const names = programNamesOf([...new Set([...laggingPrograms, ...programsWithWorkloadDue])]);
+      const programsTooEarlyToJudge = allEvidence.filter(hasWorkloadTooEarlyToJudge);
+      const names = programNamesOf([...new Set([...laggingPrograms, ...programsTooEarlyToJudge])]);
       if (names) stableSince = now;
       else if (now < watchEnd && !exited?.aborted) report(WATCHING_STATUS);
       else if (
@@ -250,8 +252,8 @@ export class DrillProgramWatcher {
         return [];
       // Irregular work gets the time that it takes to tell its absence from chance.
       const allowedMs = exited?.aborted
-        ? Math.max(2 * stableMs, programsWithWorkloadDue.length > 0 ? RETURN_GRACE_MS : 0)
-        : Math.max(limitMs, programsWithWorkloadDue.length > 0 ? MAX_OVERDUE_DURATION_MS : 0);
+        ? Math.max(2 * stableMs, programsTooEarlyToJudge.length > 0 ? RETURN_GRACE_MS : 0)
+        : Math.max(limitMs, programsTooEarlyToJudge.length > 0 ? MAX_OVERDUE_DURATION_MS : 0);
       if (now - startedAt >= allowedMs) return [];
       // Right after the recovery, even a program that seems to work may be about to fail.
       if (signal.aborted || now >= lastMoment)

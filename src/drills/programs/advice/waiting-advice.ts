@@ -8,7 +8,7 @@ import type { TopologyShape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import type { ClientAdviceStep } from '../../../topologies/connection-code/libraries/client-library';
 import type { ClientFailureKind } from '../../../topologies/connection-code/libraries/failure-kinds';
-import { MAX_HOLD_DURATION_MS } from '../../faults/fault-options';
+import { MAX_HOLD_LIMIT_MS } from '../../faults/fault-options';
 import { formatCommandList } from '../program-impact';
 import { type ClientAdviceContext, commandsBlockingForever, longestBlockingSeconds } from './failed-clients';
 
@@ -228,7 +228,7 @@ function slowRecoveryFixes(program: ClientProgramImpact): ClientAdviceStep[] {
   const instruction = text(
     'It must outlast a wait of {0}, so drill it with {1}. To recover sooner, shorten both.',
     formatDuration(waitSeconds * 1000),
-    `--hold ${Math.min(2 * waitSeconds + 20, MAX_HOLD_DURATION_MS / 1000)}s`,
+    `--hold ${Math.min(2 * waitSeconds + 20, MAX_HOLD_LIMIT_MS / 1000)}s`,
   );
   return [{ instruction }];
 }

@@ -9,7 +9,7 @@ import {
   LATE_REPLY_TOLERANCE_MS,
 } from '../../forwarder/exchange';
 import { SUBSCRIBE_COMMAND_KIND } from '../workloads/command-kinds';
-import { CLIENT_LINGER_DURATION_MS } from '../workloads/dropped-writes';
+import { READ_AFTER_CLOSE_DURATION_MS } from '../workloads/dropped-writes';
 import { isServerStateError } from '../workloads/reply-stats';
 import { ConnectionLostWrites } from './forwarded-losses';
 import { connectionLibraryOf, type ProgramWorkload, TrafficConnection } from './program-traffic';
@@ -171,7 +171,7 @@ export class ConnectionTrafficRecorder implements ForwardedConnectionListener {
       connection.waitingWorkloads.size === 0 &&
       at - Math.max(oldestUnanswered.sentAt, connection.serverGoneAt ?? 0) >= MIN_CLIENT_TIMEOUT_MS;
     for (const { program } of connection.workloadsByKey.values()) {
-      if (!connection.isServerGone) program.mayReadRepliesUntil = at + CLIENT_LINGER_DURATION_MS;
+      if (!connection.isServerGone) program.mayReadRepliesUntil = at + READ_AFTER_CLOSE_DURATION_MS;
       if (!hasTimedOut || program.stateAtFaultEnd) continue;
       program.behavior = { closesAfterMs: at - oldestUnanswered.sentAt, ...program.behavior };
       program.libraryUsage.addObservedTimeout(connectionLibraryOf(connection), at - oldestUnanswered.sentAt);

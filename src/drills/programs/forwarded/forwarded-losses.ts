@@ -2,7 +2,7 @@ import type { ClientProgramImpact } from '../../../core/model/observed/program-i
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import type { WaitingCommand } from '../evidence';
-import { CLIENT_LINGER_DURATION_MS } from '../workloads/dropped-writes';
+import { READ_AFTER_CLOSE_DURATION_MS } from '../workloads/dropped-writes';
 import { formatCommandPattern } from '../workloads/pattern-trackers';
 
 /** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. */
@@ -71,7 +71,7 @@ export class ConnectionLostWrites {
     isWrite: boolean,
     clientClosedAt?: number,
   ): void {
-    if (clientClosedAt !== undefined && at - clientClosedAt > CLIENT_LINGER_DURATION_MS) return;
+    if (clientClosedAt !== undefined && at - clientClosedAt > READ_AFTER_CLOSE_DURATION_MS) return;
     this.#countPendingWritesBefore(command);
     const isCertain =
       isWrite &&

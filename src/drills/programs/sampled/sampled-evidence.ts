@@ -9,7 +9,7 @@ import { judgeProgram } from '../judge';
 import { programIdentityKey, programKeyWithoutLibrary } from '../program-identity';
 import { MIN_NOTICEABLE_OUTAGE_MS, wasProgramActive } from '../program-impact';
 import { SUBSCRIBER_CONNECTION_GROUP } from '../workloads/connection-activity';
-import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../workloads/dropped-writes';
+import { type DroppedWrites, READ_AFTER_CLOSE_DURATION_MS } from '../workloads/dropped-writes';
 import { SAMPLE_GAP_TOLERANCE_MS } from '../workloads/node-sample';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import {
@@ -227,7 +227,8 @@ function programEvidenceOf(
     mayHaveOtherIdentity: mayContinueUnderOtherIdentity(record, period),
     mayBeReconnecting: isStillReconnecting,
     mayReadOldConnection:
-      !isStillReconnecting && wasStillReconnecting(record, parts, period, until - CLIENT_LINGER_DURATION_MS),
+      !isStillReconnecting &&
+      wasStillReconnecting(record, parts, period, until - READ_AFTER_CLOSE_DURATION_MS),
     mayHaveWrittenTo: (node) =>
       parts.some(
         ({ connectionGroup, servedSpans }) =>
@@ -421,7 +422,7 @@ function countLostWrites(
     if (acknowledgment === 'received' || (acknowledgment === 'likely' && !hadMovedBy(at))) {
       lost += writes - inFlightWrites;
       possiblyLost += inFlightWrites;
-    } else if (acknowledgment === 'unknown' || !hadMovedBy(at - CLIENT_LINGER_DURATION_MS))
+    } else if (acknowledgment === 'unknown' || !hadMovedBy(at - READ_AFTER_CLOSE_DURATION_MS))
       possiblyLost += writes;
     // A server needs a moment for a long backlog, so that alone does not show that a connection was left behind.
     else if (

@@ -36,7 +36,7 @@ export const CLOSE_DETECTION_DELAY_MS = 200;
  * How long a program may still read the replies of a master that it has left. ioredis closes only its own direction at
  * first, and the other after 2 s (`disconnectTimeout`). A server cannot tell that from a closed connection.
  */
-export const CLIENT_LINGER_DURATION_MS = 2500;
+export const READ_AFTER_CLOSE_DURATION_MS = 2500;
 
 /** After this long, a server that resumes has executed all commands that were waiting for it. */
 const BACKLOG_DURATION_MS = 1000;

@@ -10,9 +10,9 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
 import type { NodeProvisioner } from '../../../core/monitor/monitor-interfaces';
 import {
-  type RdbSaveServer,
   readDumpFileLocation,
   removeDumpUnlessSavePoints,
+  type ServerToSave,
   waitUntilNotSaving,
 } from '../../data-files/consistent-save';
 import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../data-files/data-files';
@@ -66,7 +66,7 @@ export async function restartNodeWithChange(node: NodeSnapshot, restart: NodeRes
   const engine = await monitor.connect();
   const oldId = requireContainer(node).id;
   const master = masterOf(node, topology);
-  const connectToServer = async (): Promise<RdbSaveServer> => ({
+  const connectToServer = async (): Promise<ServerToSave> => ({
     name: node.name,
     connection: await monitor.connectionTo(node.id),
   });

@@ -10,7 +10,7 @@ import type {
   EngineSessions,
   MonitoringSession,
 } from '../../../core/sessions/engine-sessions';
-import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
+import type { NamespacePodPoller } from '../../../diagnosis/kubernetes/pod-survey';
 import { addressMonitorOf } from '../../../diagnosis/watch/address-monitor';
 import { totalBackupBytes, totalBackupKeys } from '../../../topologies/backup/backup-layout';
 import { shortBackupName } from '../../../topologies/backup/short-backup-name';
@@ -42,13 +42,13 @@ function addressAndNamespaceRows(sessions: EngineSessions): readonly TreeRow[] {
   const rows = topologyRows(sessions, sessions.watchedAddressSession);
   const rowsOfNamespace = (id: string): TreeRow[] => rows.filter((row) => row.id.startsWith(`${id}@`));
   return [
-    ...rows.filter(({ id }) => monitor.surveyOf(id)?.id === id),
-    ...monitor.podSurveys.map((survey) => namespaceRow(survey, rowsOfNamespace(survey.id))),
+    ...rows.filter(({ id }) => monitor.pollerOf(id)?.id === id),
+    ...monitor.podPollers.map((survey) => namespaceRow(survey, rowsOfNamespace(survey.id))),
   ];
 }
 
 function namespaceRow(
-  { id, name, entry, listError, podCount }: PodSurvey,
+  { id, name, entry, listError, podCount }: NamespacePodPoller,
   childRows: readonly TreeRow[],
 ): TreeRow {
   const emptyDescription = podCount === undefined ? t('not checked yet') : t('no Redis or Valkey pods');

@@ -128,7 +128,7 @@ test('when the named master dies, the advice begins with starting it, and the ne
   ];
   for (const window of [first, next]) onTestFinished(() => window.dispose());
   const entry = { seeds: [{ host: '127.0.0.1', port: master.port }], tls: false, allowed: 'all' as const };
-  const survey = await first.createAddressSurvey({ entry, logins: [{ password: 's3cret' }] });
+  const survey = await first.createAddressPoller({ entry, logins: [{ password: 's3cret' }] });
   await survey.poll();
   await first.add(survey);
 

@@ -34,7 +34,7 @@ async function twoWindows() {
   });
   const port = await freePort();
   const entry = { seeds: [{ host: '127.0.0.1', port }], tls: false, allowed: [] };
-  const survey = await first.createAddressSurvey({ entry, logins: [{ password: 's3cret' }] });
+  const survey = await first.createAddressPoller({ entry, logins: [{ password: 's3cret' }] });
   await first.add(survey);
   const login = () => next.targetTo(`${survey.id}/127.0.0.1:${port}`)?.readLogin?.();
   return { next, id: survey.id, login, secrets, keyring, state: () => state };

@@ -18,9 +18,9 @@ describe.each([['1.5.0', of150]])('saved by %s', (_, stored) => {
       return saved;
     }
     const saved = await openWindow();
-    expect(saved.podSurveys.map(({ id, entry }) => ({ id, ...entry }))).toMatchObject(stored.namespaces);
+    expect(saved.podPollers.map(({ id, entry }) => ({ id, ...entry }))).toMatchObject(stored.namespaces);
     for (const { id } of stored.namespaces) await saved.remove(id);
-    expect((await openWindow()).podSurveys).toEqual([]);
+    expect((await openWindow()).podPollers).toEqual([]);
   });
 
   test('the programs of drills are offered again', () => {

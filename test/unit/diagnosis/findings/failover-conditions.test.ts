@@ -117,7 +117,7 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
   [
     'a lookup could not be tried',
-    { n3: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: undefined } }) },
+    { n3: having({ masterDnsLookup: { name: 'n0', at: 1, wouldBlock: undefined } }) },
     ['names notChecked'],
   ],
   [
@@ -130,17 +130,22 @@ test.each<[string, Record<string, Change>, string[]]>([
     {
       n3: having({
         mayHideHostnames: true,
-        dnsLookup: { name: 'n0', isGuess: true, at: 1, wouldBlock: true },
+        masterDnsLookup: { name: 'n0', isGuess: true, at: 1, wouldBlock: true },
       }),
     },
     ['names notChecked'],
   ],
   [
     'a sentinel that resolves names is known to have an address',
-    { n3: having({ mayHideHostnames: true, dnsLookup: { name: '10.0.0.2', at: 1, wouldBlock: undefined } }) },
+    {
+      n3: having({
+        mayHideHostnames: true,
+        masterDnsLookup: { name: '10.0.0.2', at: 1, wouldBlock: undefined },
+      }),
+    },
     [],
   ],
-  ['lookups fail at once', { n3: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: false } }) }, []],
+  ['lookups fail at once', { n3: having({ masterDnsLookup: { name: 'n0', at: 1, wouldBlock: false } }) }, []],
   [
     'a refusal is on record, but the permission has been granted',
     on(SENTINELS, having({ sentinelConfigFile: undefined, aclLog: [refusal({})] })),
@@ -183,8 +188,12 @@ test.each<[string, string, Record<string, Change>]>([
       ...on(SENTINELS, onValkey9),
     },
   ],
-  ['names', 'slow-lookups', on(SENTINELS, having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: true } }))],
-  ['names', 'slow-lookups', { n1: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: true } }) }],
+  [
+    'names',
+    'slow-lookups',
+    on(SENTINELS, having({ masterDnsLookup: { name: 'n0', at: 1, wouldBlock: true } })),
+  ],
+  ['names', 'slow-lookups', { n1: having({ masterDnsLookup: { name: 'n0', at: 1, wouldBlock: true } }) }],
   ['quorum', 'sentinels-with-master', on(['n3', 'n4'], inContainerOfMaster)],
   [
     'peers',
@@ -240,7 +249,7 @@ test.each<[string, Record<string, Change>, RegExp]>([
   ],
   [
     'a certain obstacle follows a doubt',
-    { n3: saying(NO_QUORUM), n1: having({ dnsLookup: { name: 'n0', at: 1, wouldBlock: true } }) },
+    { n3: saying(NO_QUORUM), n1: having({ masterDnsLookup: { name: 'n0', at: 1, wouldBlock: true } }) },
     /\? No: .*n1/,
   ],
 ])('whether a failover would work is answered if %s', (_, changes, answer) => {

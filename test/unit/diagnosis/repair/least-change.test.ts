@@ -37,7 +37,7 @@ function choice(
     peerUsers: [],
     ...facts,
   });
-  return chosen && `${chosen.user}${chosen.isDedicatedLinkUser ? '' : ', unsaved'}`;
+  return chosen && `${chosen.user}${chosen.isPreferredLinkUser ? '' : ', unsaved'}`;
 }
 
 test('a link keeps its user, or else its password, or else does as its peers do', () => {

@@ -16,8 +16,8 @@ export interface EngineEvidence {
   /** Set for nodes that do not answer in time: CPU use, where 1 is one full core. */
   readonly cpuCoresUsed?: number | undefined;
   /** Set for a sentinel, or a replica under sentinels, that has or may have a host name for its master. */
-  readonly dnsLookup?: DnsLookupEvidence | undefined;
-  readonly leftoverContainer?: LeftoverContainer | undefined;
+  readonly masterDnsLookup?: MasterDnsLookupEvidence | undefined;
+  readonly interruptedRecreationContainer?: InterruptedRecreationContainer | undefined;
   /** A setting that we have changed on it, and not set back. */
   readonly promotionBlock?: PromotionBlock | undefined;
 }
@@ -26,12 +26,12 @@ export interface EngineEvidence {
  * The container that a node had when its recreation was interrupted. `unreplaced`: it still is the node's container.
  * `replaced`: a new one has been started.
  */
-export type LeftoverContainer = { readonly name: string; readonly status: string } & (
+export type InterruptedRecreationContainer = { readonly name: string; readonly status: string } & (
   | { readonly kind: 'unreplaced' }
   | { readonly kind: 'replaced'; readonly hasOwnData: boolean }
 );
 
-export interface DnsLookupEvidence {
+export interface MasterDnsLookupEvidence {
   /**
    * The master's host name, or its IP address if the node is known to have no name for it. Nothing is looked up then.
    */

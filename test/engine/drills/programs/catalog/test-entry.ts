@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
-import { DEFAULT_HOLD_DURATION_MS } from '../../../../../src/drills/faults/fault-options';
+import { DEFAULT_HOLD_LIMIT_MS } from '../../../../../src/drills/faults/fault-options';
 import { CLIENT_FRAMEWORKS, CLIENT_LIBRARIES } from '../../../../../src/drills/programs/advice/catalog';
 import type { ClientFailureKind } from '../../../../../src/topologies/connection-code/libraries/failure-kinds';
 import { quickFailover } from '../../../../fixtures/fixture';
@@ -121,7 +121,7 @@ async function expectCured(expect: ExpectStatic, program: Program & Variant): Pr
 
   const cured = await commandOf(insertAdvice(source, blocks));
   const advisedHold = /--hold\s(\d+)s/.exec(before.report)?.[1];
-  const holdMs = advisedHold ? Number(advisedHold) * 1000 : DEFAULT_HOLD_DURATION_MS;
+  const holdMs = advisedHold ? Number(advisedHold) * 1000 : DEFAULT_HOLD_LIMIT_MS;
   const [after, complaints] = await Promise.all([
     drill([...topology, ...fault, '--hold', `${holdMs}ms`], cured),
     complaintsWhileHealthy(
@@ -169,7 +169,7 @@ export function testEntry(title: string, program: Program): void {
         );
         const { code, longestGapMs, said } = await drill([...topology, ...fault], [...command, failure, '']);
         expect(code, said).toBe(0);
-        expect(longestGapMs, said).toBeLessThan(DEFAULT_HOLD_DURATION_MS);
+        expect(longestGapMs, said).toBeLessThan(DEFAULT_HOLD_LIMIT_MS);
       });
   });
 }

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { readStopRecords } from '../../../../../src/core/docker/records/stop-records';
+import { readStopPositionRecords } from '../../../../../src/core/docker/records/stop-records';
 import { ByHand } from '../../../../fixtures/by-hand';
 import { cli, succeed } from '../../../../fixtures/command-line';
 import { forRelease, testRows } from '../../../../fixtures/variants';
@@ -62,7 +62,7 @@ testRows<['id' | 'name', string, string[]]>([
       ['a', 'b'].map((node) => hand.docker('inspect', '-f', '{{.Id}}', hand.name(node))),
     );
     const noted = async () =>
-      (await readStopRecords(await hand.monitor.connect())).filter(({ container }) =>
+      (await readStopPositionRecords(await hand.monitor.connect())).filter(({ container }) =>
         containers.join().includes(container),
       );
     await succeed('stop', topology);

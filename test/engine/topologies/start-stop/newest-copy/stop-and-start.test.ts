@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { readStopRecords } from '../../../../../src/core/docker/records/stop-records';
+import { readStopPositionRecords } from '../../../../../src/core/docker/records/stop-records';
 import { Cancelled } from '../../../../../src/core/model/failure';
 import { allSentinelViews } from '../../../../../src/core/model/health/node-health';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
@@ -186,7 +186,7 @@ test('the records of stopped nodes are removed with their topology', async () =>
   const t = await create('replication', IMAGE, { replicas: 1 });
   const ids = t.nodes.map(({ id }) => id);
   const noted = async () =>
-    (await readStopRecords(await fixture.engine())).filter(({ node }) => ids.includes(node));
+    (await readStopPositionRecords(await fixture.engine())).filter(({ node }) => ids.includes(node));
   await stopNodes({ monitor, operation: work() }, ids);
   expect(await noted()).toHaveLength(2);
   await succeed('down', t.name);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { endOfStream } from '../../../../../src/core/model/copies/copy';
 import {
-  boundsFromStopRecord,
-  buildStopRecord,
+  boundsFromStopPositionRecord,
+  buildStopPositionRecord,
   isSameStop,
   type StopObservation,
   stopFingerprintOf,
@@ -30,7 +30,7 @@ const file = (bytes: number, changedAt = 2, rewrittenAt = 1) => [
 
 const noted = (more: Partial<StopObservation> = {}, info: Record<string, string> = {}) => ({
   ...{ node: 'n', container: 'c', startedAt: '' },
-  ...buildStopRecord({
+  ...buildStopPositionRecord({
     info: new Map(Object.entries({ ...INFO, ...info })),
     aofParts: file(200),
     isKilled: false,
@@ -47,7 +47,7 @@ test.each([
 ])(
   'for a file that %s, a note proves the position only if the file is unchanged or was appended to',
   (_, parts, reaches, endsAt) => {
-    expect(boundsFromStopRecord(noted(), parts)).toMatchObject({ reaches, endsAt });
+    expect(boundsFromStopPositionRecord(noted(), parts)).toMatchObject({ reaches, endsAt });
   },
 );
 

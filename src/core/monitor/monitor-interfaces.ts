@@ -29,12 +29,12 @@ export interface TopologyReader {
   queryNodes(topologyId: string): Promise<TopologySnapshot | undefined>;
   /**
    * Like {@link queryNodes}, for a topology that has to exist.
-   * @param options `relistTopologies` lists the topologies first. `retry` asks once more if a node is unreachable
+   * @param options `relist` lists the topologies first. `retry` asks once more if a node is unreachable
    * @throws Failure
    */
   queryNodesOrThrow(
     topologyId: string,
-    options?: { relistTopologies?: boolean; retry?: boolean },
+    options?: { relist?: boolean; retry?: boolean },
   ): Promise<TopologySnapshot>;
   /** Keeps a topology polled on behalf of a viewer, until it is called with undefined. */
   setViewing(viewerId: string, topologyId: string | undefined): void;

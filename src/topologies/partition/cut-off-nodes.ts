@@ -163,7 +163,7 @@ export async function reconnectCutOffNodes(
   { reportStep: step, assertLockHeld }: StepContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const topology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+  const topology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
   const closeFunctions = bind === undefined ? await prepareClosingDeadConnections(monitor, topology) : [];
   await assertLockHeld?.();
   await awaitAllThenThrow([

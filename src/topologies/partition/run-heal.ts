@@ -106,7 +106,7 @@ export async function runPartitionHeal(
 ): Promise<PartitionHealResult> {
   const { monitor, operation } = scope;
   const engine = await monitor.connect();
-  const listedTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true, retry: true });
+  const listedTopology = await monitor.queryNodesOrThrow(topologyId, { relist: true, retry: true });
   const detectedPartition = await detectPartition(monitor, listedTopology);
   if (!detectedPartition) return NOT_PARTITIONED_RESULT;
   const { record } = detectedPartition;

@@ -48,7 +48,7 @@ export async function waitForRestartingNodes(
   const pendingNodesIn = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
     nodes.filter((node) => isRunningAndConnected(node) && !observedRole(node) && !refusesOurPassword(node));
   const query = (): Promise<TopologySnapshot> =>
-    monitor.queryNodesOrThrow(topologyId, { relistTopologies: true, retry: true });
+    monitor.queryNodesOrThrow(topologyId, { relist: true, retry: true });
   const initialTopology = await query();
   const pendingNodes = pendingNodesIn(initialTopology);
   if (pendingNodes.length === 0) return initialTopology;

@@ -64,7 +64,7 @@ export async function releasePromotionBlocks(
   for (const deadline = performance.now() + waitMs; ; await cancelableDelay(200)) {
     const records = await readShutdownRecords(engine, topologyId, containerIds);
     if (records.length === 0) return [];
-    const topology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+    const topology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
     const topologyScope = { monitor, topology, operation };
     const stoppedMasters = stoppedMasterRecordsIn(records);
     await operation.assertLockHeld?.();

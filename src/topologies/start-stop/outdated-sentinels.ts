@@ -105,7 +105,7 @@ export async function withOutdatedSentinelsPaused(
   } catch (error) {
     if (error instanceof LockLostFailure) throw error;
     const currentTopology = await monitor.queryNodesOrThrow(topologyId, {
-      relistTopologies: true,
+      relist: true,
       retry: true,
     });
     const competingMasters = await findRestartedMasters(engine, currentTopology, pause);
@@ -149,7 +149,7 @@ export async function informSentinelsOfMaster(
   const { monitor, operation } = scope;
   const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
     const currentTopology = await monitor.queryNodesOrThrow(scope.topology.id, {
-      relistTopologies: true,
+      relist: true,
       retry: true,
     });
     const unresponsiveSentinel = runningSentinels(currentTopology).find(
@@ -208,7 +208,7 @@ async function endSentinelPause(
   const { monitor, operation } = scope;
   const engine = await monitor.connect();
   const topology = await monitor.queryNodesOrThrow(scope.topology.id, {
-    relistTopologies: true,
+    relist: true,
     retry: true,
   });
   const pausedSentinels = topology.nodes.filter(
@@ -246,9 +246,7 @@ async function endSentinelPause(
     await unpauseContainer(engine, requireContainer(sentinel).id);
   }
   await removeSentinelPause(engine, pause);
-  const soleMaster = onlyMaster(
-    await monitor.queryNodesOrThrow(topology.id, { relistTopologies: true, retry: true }),
-  );
+  const soleMaster = onlyMaster(await monitor.queryNodesOrThrow(topology.id, { relist: true, retry: true }));
   const disagreementRemark = soleMaster && (await informSentinelsOfMaster(scope, soleMaster));
   const resumedRemark = text(
     'Unpaused {0}, which an interrupted operation had left paused.',

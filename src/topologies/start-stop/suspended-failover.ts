@@ -124,7 +124,7 @@ function waitForSuspendedFailover(
 ): Promise<SentinelView | undefined> {
   let isUnresponsiveWithoutDnsLookup = false;
   const check = async (): Promise<SentinelView | ConditionNotMet | undefined> => {
-    const currentTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+    const currentTopology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
     if (possibleMasters(currentTopology, masterIds).length === 0) return undefined;
     const sentinel = findNodeByName(currentTopology, id);
     const { pollResult } = sentinel;

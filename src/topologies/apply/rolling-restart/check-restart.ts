@@ -77,7 +77,7 @@ export async function testRollingRestart(
   change: RollingRestartChange,
 ): Promise<RestartTestResult> {
   const engine = await monitor.connect();
-  const queriedTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+  const queriedTopology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
   assertCreatedHereAndComplete(queriedTopology);
   if (change.image !== undefined) {
     await ensureImage(engine, change.image, operation);

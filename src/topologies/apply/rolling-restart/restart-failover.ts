@@ -117,7 +117,7 @@ export async function finishInterruptedFailover(scope: OperationScope, topologyI
   const engine = await monitor.connect();
   const [oldMaster] = await findNodesWithInterruptedFailover(
     engine,
-    await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true }),
+    await monitor.queryNodesOrThrow(topologyId, { relist: true }),
   );
   if (!oldMaster) return;
   const what = text('Finishing the interrupted failover of {0}', oldMaster.name);
@@ -125,7 +125,7 @@ export async function finishInterruptedFailover(scope: OperationScope, topologyI
   const topology = await waitUntil(
     what,
     async () => {
-      const currentTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+      const currentTopology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
       const absentNode = currentTopology.nodes.find(isStoppedOrDisconnected);
       if (absentNode)
         throw new Failure(

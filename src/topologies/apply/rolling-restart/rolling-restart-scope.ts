@@ -45,7 +45,7 @@ export function waitUntilSafeToRestart(
   const next = text('Use {0}, then apply the change again.', userActionTitle('repair'));
   let lastSyncingAt = performance.now();
   const poll = async (): Promise<TopologySnapshot | ConditionNotMet> => {
-    const topology = await monitor.queryNodesOrThrow(id, { relistTopologies: true });
+    const topology = await monitor.queryNodesOrThrow(id, { relist: true });
     const why = whyRestartIsUnsafe(topology, pendingIds);
     if (why === undefined) return topology;
     if (topology.nodes.some(isLoadingOrSyncing)) lastSyncingAt = performance.now();

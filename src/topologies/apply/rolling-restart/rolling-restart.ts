@@ -51,7 +51,7 @@ export async function rollingRestart(
 ): Promise<RollingRestartResult> {
   const { monitor, operation } = scope;
   await monitor.connect();
-  const initialTopology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+  const initialTopology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
   assertCreatedHereAndComplete(initialTopology);
   const unfinishedMessage = text('The rolling restart of {0} was not finished', initialTopology.name);
   try {
@@ -64,7 +64,7 @@ export async function rollingRestart(
         why: 'a node has stopped, or may not be promoted',
         remedies: ['retry', 'openDashboard'],
       });
-    const topology = await monitor.queryNodesOrThrow(topologyId, { relistTopologies: true });
+    const topology = await monitor.queryNodesOrThrow(topologyId, { relist: true });
     const pendingIds = await findNodesLackingChange(monitor, topology, change, settings);
     const rollout = { monitor, topology, change, operation };
     const backup = await backUpBeforeImageChange(rollout);
@@ -106,9 +106,9 @@ async function recoverInterruptedRestart(
   const engine = await monitor.connect();
   await removeUnstartedHelpers(engine, trialContainerPurpose(topology.id));
   await resolveInterruptedReplacements(engine, topologyScope);
-  const stoppedIds = stoppedNodes(
-    await monitor.queryNodesOrThrow(topology.id, { relistTopologies: true }),
-  ).map(({ id }) => id);
+  const stoppedIds = stoppedNodes(await monitor.queryNodesOrThrow(topology.id, { relist: true })).map(
+    ({ id }) => id,
+  );
   if (stoppedIds.length > 0) await startNodes({ monitor, operation }, stoppedIds);
   await finishInterruptedFailover(topologyScope, topology.id);
   await releasePromotionBlocks(topologyScope, topology.id);
@@ -141,7 +141,7 @@ async function backUpBeforeImageChange({
 
 async function verifyRestarted(rollout: RollingRestartScope, settings: SettingValues): Promise<void> {
   const { monitor, change, operation } = rollout;
-  const topology = await monitor.queryNodesOrThrow(rollout.topology.id, { relistTopologies: true });
+  const topology = await monitor.queryNodesOrThrow(rollout.topology.id, { relist: true });
   operation.reportStep(text('Checking {0}', topology.name));
   const lackingIds = await findNodesLackingChange(monitor, topology, change, settings);
   const names = topology.nodes.filter(({ id }) => lackingIds.has(id)).map(({ name }) => name);

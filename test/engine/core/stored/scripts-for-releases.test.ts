@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, onTestFinished, test } from 'vitest';
 import { cli } from '../../../fixtures/command-line';
 import { Fixture } from '../../../fixtures/fixture';
-import { forRelease, testRows } from '../../../fixtures/variants';
 import { projectDir } from '../../../lab/paths';
 import partitionFor200 from './partition-for-2.0.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
@@ -33,13 +32,17 @@ async function expectSameAnswers(script: readonly Line[]): Promise<void> {
 
 // The exit codes and fields were recorded from the release. Never record them again. A line without them only sets
 // something up.
-testRows<[string, readonly Line[]]>([
-  forRelease(['2.0.0', for200]),
-  ['2.0.0, in brief,', for200.filter(({ brief }) => brief)],
-])(
-  'a script for %s gets the same exit codes, and all JSON fields',
-  (_, script) => expectSameAnswers(script),
-  480_000,
+test(
+  'a script for 2.0.0 gets the same exit codes, and all JSON fields',
+  // One of its exercises partitions nodes.
+  { tags: ['release', 'docker'], timeout: 480_000 },
+  () => expectSameAnswers(for200),
+);
+
+test(
+  'a script for 2.0.0, in brief, gets the same exit codes, and all JSON fields',
+  { timeout: 480_000 },
+  () => expectSameAnswers(for200.filter(({ brief }) => brief)),
 );
 
 test(

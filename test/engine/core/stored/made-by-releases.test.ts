@@ -20,7 +20,7 @@ import { ActivityStorage } from '../../../../src/ui/dashboard/activity-storage';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { pathOf } from '../../../fixtures/restore-path';
 import { forRelease, testRows } from '../../../fixtures/variants';
-import { makeWith, type Release, withoutEventIds } from './make-with';
+import { inCurrentWording, makeWith, type Release } from './make-with';
 
 const CHANGES = { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] };
 
@@ -79,7 +79,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
       expect(activity).not.toEqual([]);
       await expect
         .poll(() => app.activity.latestEntries(id, 200), { timeout: 20_000 })
-        .toEqual(expect.arrayContaining(withoutEventIds(activity)));
+        .toEqual(expect.arrayContaining(inCurrentWording(activity)));
 
       const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
       const owners = [...masters, ...masters, ...masters].slice(0, 3);

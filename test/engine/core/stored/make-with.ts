@@ -5,6 +5,7 @@ import { onTestFinished } from 'vitest';
 import type { TopologyOptions } from '../../../../src/cli/library-types';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import type { Spec } from '../../../../src/core/model/spec';
+import { activityEventText } from '../../../../src/core/stored/event-texts';
 import type { ExerciseProgress } from '../../../../src/core/stored/exercise-progress';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { projectDir } from '../../../lab/paths';
@@ -73,10 +74,12 @@ export interface Wanted {
     | readonly ['dieInRecreation', containerId: string];
 }
 
-/** The release may have read what today's window stored meanwhile. Its texts carry ids, which only today's reader removes. */
-export const withoutEventIds = (activity: readonly unknown[]): unknown[] =>
-  JSON.parse(JSON.stringify(activity), function (name, value) {
-    return name === 'id' && 'key' in this && 'args' in this ? undefined : value;
+/** A stored text of an event has an id, for which today's reader puts in the current wording. */
+export const inCurrentWording = (activity: readonly unknown[]): unknown[] =>
+  JSON.parse(JSON.stringify(activity), (_, value) => {
+    if (!value?.key || !value.args) return value;
+    const { id, ...rest } = value;
+    return id ? { ...rest, key: activityEventText(id).key } : rest;
   });
 
 /** Has the released code itself create the topologies. */

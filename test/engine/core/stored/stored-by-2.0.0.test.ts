@@ -16,7 +16,7 @@ import { cli, succeed } from '../../../fixtures/command-line';
 import { Fixture, quickFailover, work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';
 import { forRelease, testRows } from '../../../fixtures/variants';
-import { makeWith, withoutEventIds } from './make-with';
+import { inCurrentWording, makeWith } from './make-with';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -54,7 +54,7 @@ test('an exercise with questions goes on at the same step, and its answers and h
   const exerciseSpec = await newSpec('replication', { replicas: 1 });
   const { progress } = await makeWith('2.0.0', { specs: [], exerciseSpec, course: 'lost-write' });
   const topology = await readTopology(app, exerciseSpec.name);
-  expect(topology.exercise).toMatchObject({ done: 1, notes: withoutEventIds(progress?.notes ?? []) });
+  expect(topology.exercise).toMatchObject({ done: 1, notes: inCurrentWording(progress?.notes ?? []) });
   const { exercise = {} } = topology;
   expect(exerciseNotesOfKind(exercise, 'answer').map(({ choice }) => choice)).toEqual([1, 3]);
   expect(exerciseNotesOfKind(exercise, 'help').map(({ help }) => help)).toEqual(['doItForMe', 'hint']);
@@ -100,7 +100,7 @@ test('after a split brain in a cluster, the loss is in the activity once, and th
   fixture.monitor.setViewing('dashboard', id);
   await expect
     .poll(() => app.activity.latestEntries(id, 200).filter(({ loss }) => loss), { timeout: 20_000 })
-    .toMatchObject(withoutEventIds(losses));
+    .toMatchObject(inCurrentWording(losses));
 
   // Whether or not it may be restored, the keys of the other shards must stay.
   await cli('restore', name, backup?.id ?? '', '--yes');

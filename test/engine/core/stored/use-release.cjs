@@ -240,7 +240,10 @@ const RELEASES = {
         await proposeHeal(app, topology).run(operation);
         const activity = () => app.timeline.latest(topology.id, 100);
         for (; !activity().some(({ loss }) => loss); await sleep(200)) await app.monitor.query(topology.id);
-        return activity();
+        // The release adds these ids when it stores the texts.
+        const { idOfWords } = load('core/stored/event-texts');
+        const withId = (_, value) => (value?.key && value.args ? { ...value, id: idOfWords(value) } : value);
+        return JSON.parse(JSON.stringify(activity(), withId));
       },
     };
     return {

@@ -1,12 +1,13 @@
 let observedHeader: Element | undefined;
+let observer: ResizeObserver | undefined;
 
-const observer = new ResizeObserver((entries) => {
+function onResize(entries: readonly ResizeObserverEntry[]): void {
   for (const { target, borderBoxSize } of entries)
     document.documentElement.style.setProperty(
       target === observedHeader ? '--header-height' : '--headline-height',
       `${borderBoxSize[0]?.blockSize ?? 0}px`,
     );
-});
+}
 
 /**
  * Gives the style sheet the heights of the header and its headline. With them, the header scrolls away until only the
@@ -15,6 +16,7 @@ const observer = new ResizeObserver((entries) => {
 export function observeHeaderHeights(header: Element): void {
   if (header === observedHeader) return;
   observedHeader = header;
+  observer ??= new ResizeObserver(onResize);
   observer.disconnect();
   for (const part of [header, ...header.querySelectorAll('.headline')])
     observer.observe(part, { box: 'border-box' });

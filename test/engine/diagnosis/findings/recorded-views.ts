@@ -92,7 +92,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
       {
         view: 'header',
         isAlarm: /warning|error|outage/.test(`${top.attributes.class}`),
-        words: wordsOf(top.children[1]),
+        words: wordsOf(top.children[0]),
       },
       ...scene.snapshot.nodes.map((node) => {
         const { level, sentence } = scene.healthOf(node);

@@ -37,6 +37,8 @@ export class Failovers {
     const shards = topologyStructure(await testbed.look(name)).shards.flatMap(
       ({ master, replicas: [replica] }): NodePair[] => (master && replica ? [[master, replica]] : []),
     );
+    // tsx wraps named functions in this helper, which the page lacks.
+    await page.evaluate('globalThis.__name = (f) => f');
     return new Failovers(await page.evaluateHandle(recordScreens), testbed, name, shards);
   }
 

@@ -8,6 +8,7 @@ import {
   isPublicAddress,
 } from '../../core/model/addresses/addresses';
 import { isInSubnet } from '../../core/model/addresses/subnets';
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { findNodeAt } from '../../core/model/topology';
 import { memoizeByObject } from '../../core/model/util/collections';
@@ -55,7 +56,7 @@ export function mainPortOf(member: ComposeMember): number {
 }
 
 export const busPortOf = (member: ServerMember): number =>
-  Number(effectiveSettingText(member, 'cluster-port')) || mainPortOf(member) + 10_000;
+  Number(effectiveSettingText(member, 'cluster-port')) || mainPortOf(member) + CLUSTER_BUS_PORT_OFFSET;
 
 /** The entries of `ports` that lead to a server, which may be those of the service whose network it shares. */
 export const portMappingsOf = (context: StartCheckContext, member: ComposeMember): ServicePort[] =>

@@ -1,5 +1,6 @@
 /** Before version 1.3.0, only containers said what a node is. Without them, that is read from the nodes' files. */
 
+import { CLUSTER_BUS_PORT_OFFSET } from '../model/cluster-facts';
 import { requirepassIn } from '../model/config/directives';
 import { withCurrentNodeCounts } from '../model/sizes';
 import type { IntendedRole } from '../model/snapshot';
@@ -158,5 +159,5 @@ function shardIdOf(node: NodeVolumeWithFiles): string {
 
 function shardOfMaster(node: NodeVolumeWithFiles, knownLabels: readonly NodeLabels[]): number | undefined {
   const line = node.clusterFile.split('\n').find((one) => one.startsWith(shardIdOf(node)));
-  return knownLabels.find(({ port }) => line?.includes(`@${port + 10_000}`))?.shard;
+  return knownLabels.find(({ port }) => line?.includes(`@${port + CLUSTER_BUS_PORT_OFFSET}`))?.shard;
 }

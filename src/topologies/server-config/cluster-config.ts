@@ -1,3 +1,4 @@
+import { CLUSTER_BUS_PORT_OFFSET } from '../../core/model/cluster-facts';
 import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
 import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
@@ -67,7 +68,7 @@ export function nodesConfText(
     const port = hasAuxFields && tls ? 0 : line.port;
     return [
       line.id,
-      `${line.address}:${port}@${line.port + 10_000}${aux}`,
+      `${line.address}:${port}@${line.port + CLUSTER_BUS_PORT_OFFSET}${aux}`,
       `${line.id === myId ? 'myself,' : ''}${line.masterId === undefined ? 'master' : 'slave'}`,
       line.masterId ?? '-',
       '0',

@@ -1,8 +1,8 @@
+import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { causeOptionsOf, Failure, ignoreErrors } from '../model/failure';
+import { causeOptionsOf, Failure, ignoreErrors, ignoreFailure } from '../model/failure';
 import { text } from '../model/text';
-import { parseJson } from '../model/util/json';
 import { isMissingFileError } from './engine-errors';
 
 /** The values that determine where a user's Docker configuration is. */
@@ -40,13 +40,14 @@ export async function listDockerContexts(env: NodeJS.ProcessEnv, home: string): 
   }));
 }
 
-/** A context with its TLS files. @throws Failure if it does not exist. */
+/** A context with its TLS files. @throws Failure if it does not exist or cannot be read. */
 export async function findDockerContext(
   name: string,
   { env, home }: UserEnvironment,
 ): Promise<{ readonly host: string; readonly tls?: TlsFiles }> {
   const folder = dockerConfigFolder(env, home);
-  const storedContext = (await readStoredContexts(folder)).find((context) => context.name === name);
+  // The docker CLI names a context's folder after this digest.
+  const storedContext = await readStoredContext(join(folder, 'contexts', 'meta'), hash('sha256', name));
   if (!storedContext)
     throw new Failure(text('There is no Docker context "{0}"', name), {
       next: text('Choose one of the contexts that "docker context ls" shows.'),
@@ -67,8 +68,11 @@ export async function readCurrentContextName({ env, home }: UserEnvironment): Pr
 }
 
 /** The docker CLI's config.json, if it exists. @throws Failure if it is not valid JSON. */
-export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Promise<unknown> {
-  const path = join(dockerConfigFolder(env, home), 'config.json');
+export function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Promise<unknown> {
+  return readJsonFileIfPresent(join(dockerConfigFolder(env, home), 'config.json'));
+}
+
+async function readJsonFileIfPresent(path: string): Promise<unknown> {
   try {
     // The docker CLI accepts an empty file.
     return JSON.parse((await readFile(path, 'utf8')).trim() || '{}');
@@ -85,13 +89,12 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
 async function readStoredContexts(configFolder: string): Promise<StoredContext[]> {
   const folder = join(configFolder, 'contexts', 'meta');
   const ids = (await readdir(folder).catch(ignoreErrors(isMissingFileError))) ?? [];
-  const contexts = await Promise.all(ids.map((id) => readStoredContext(folder, id)));
+  const contexts = await Promise.all(ids.map((id) => readStoredContext(folder, id).catch(ignoreFailure)));
   return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
 }
 
 async function readStoredContext(folder: string, id: string): Promise<StoredContext | undefined> {
-  // The folder may hold no context, or a partly written one. Callers show only usable contexts.
-  const meta = parseJson(await readFile(join(folder, id, 'meta.json'), 'utf8').catch(() => undefined));
+  const meta = await readJsonFileIfPresent(join(folder, id, 'meta.json'));
   const name = getStringProperty(meta, 'Name');
   const docker = getProperty(getProperty(meta, 'Endpoints'), 'docker');
   const host = getStringProperty(docker, 'Host');

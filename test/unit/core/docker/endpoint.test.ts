@@ -139,6 +139,17 @@ test('a missing context and a broken config.json are failures that say what to d
   await expect(resolve({ setting: 'ftp://x' })).rejects.toMatchObject({ name: 'Failure' });
 });
 
+test('a context whose file cannot be read is not said to be missing, and hides no other', async () => {
+  writeContext('good', { Host: 'unix:///good.sock' });
+  const file = join(home, '.docker/contexts/meta', writeContext('cut off', {}), 'meta.json');
+  writeFileSync(file, '{"Name":"cut');
+  await expect(resolve({ setting: 'cut off' })).rejects.toMatchObject({
+    message: expect.stringContaining(`${file} cannot be read`),
+    remedies: ['chooseContext'],
+  });
+  expect(await resolve({ setting: 'good' })).toMatchObject({ name: 'good' });
+});
+
 test('TLS files come with the context, and with DOCKER_TLS_VERIFY', async () => {
   const id = writeContext('secure', { Host: 'tcp://far:2376', SkipTLSVerify: true });
   const folder = join(home, '.docker/contexts/tls', id, 'docker');

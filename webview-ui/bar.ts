@@ -84,7 +84,7 @@ export function titleBar(context: RenderContext): VNode {
       'div',
       { class: 'acts', role: 'toolbar', 'aria-label': t('Actions on {0}', snapshot.name) },
       areNodesConnected &&
-        availableActions.has('switchable') &&
+        availableActions.has('canFailOver') &&
         quietButton('failover', 'arrow-swap', 'last'),
       areNodesConnected &&
         availableActions.has('movable') &&
@@ -108,7 +108,7 @@ export function titleBar(context: RenderContext): VNode {
       stateDependentButton(context),
       el('i', { key: 'spacer', class: 'spacer' }),
       areNodesConnected &&
-        availableActions.has('verifiable') &&
+        availableActions.has('running') &&
         textButton(actionLabel('copyConnectionCode'), actionHandler('copyConnectionCode'), {
           key: 'copyConnectionCode',
           icon: 'plug',

@@ -11,7 +11,11 @@ import { proposeApply } from '../topologies/apply/apply';
 import { applyRequestForFields, toApplyResultJson } from '../topologies/apply/requested-changes';
 import { seedDataFromFields } from '../topologies/backup/seed';
 import { proposeFailover } from '../topologies/failover/failover';
-import { listTopologies, prepareTopologyForChange, readTopology } from '../topologies/find-topologies';
+import {
+  listTopologies,
+  readTopology,
+  undoInterruptedChangesAndReadTopology,
+} from '../topologies/find-topologies';
 import { waitForLoadedTopology } from '../topologies/loaded-topology';
 import { proposeReshard } from '../topologies/slots/migration';
 import { specFromFields } from '../topologies/topology-file/topology-fields';
@@ -42,7 +46,7 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
   const readById = (id: string): Promise<TopologySnapshot> => readTopology(app, String(id));
   const openForChange = async (id: string, options: Api.ChangeOptions | undefined) => {
     const operation = operationContextOf(options);
-    const topology = await prepareTopologyForChange(app, String(id), operation);
+    const topology = await undoInterruptedChangesAndReadTopology(app, String(id), operation);
     return { engineApp: app.contextForEngineOf(topology.id), topology, operation };
   };
   return {

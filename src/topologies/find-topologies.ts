@@ -38,7 +38,7 @@ export async function readTopology(
  * @param onRemark is called with each thing that was undone
  * @throws Failure, Cancelled
  */
-export async function prepareTopologyForChange(
+export async function undoInterruptedChangesAndReadTopology(
   app: Application,
   nameOrId: string | undefined,
   operation: OperationContext,

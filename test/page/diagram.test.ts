@@ -148,10 +148,10 @@ test('a node has the menu of its row in the tree, by right-click and by its butt
   await button(o.page.locator('.bar'), 'More actions').click();
   expect(await opened()).toMatchObject({
     redisTopology: 'orders',
-    redisCan: expect.stringMatching(/^(?!.*shardable).*removable/),
+    redisCan: expect.stringMatching(/^(?!.*canAddShard).*removable/),
   });
   await button(o.page.locator('.bar'), 'Add').click();
-  expect(await opened()).toMatchObject({ redisTopology: 'orders', redisCan: 'shardable replicable' });
+  expect(await opened()).toMatchObject({ redisTopology: 'orders', redisCan: 'canAddShard canAddReplica' });
   await row(o, 'orders-7002').hover();
   await button(row(o, 'orders-7002'), 'Open redis-cli on orders-7002').click();
   expect((await calls(o)).at(-1)).toMatchObject({ node: 'orders/orders-7002', action: 'openCli' });

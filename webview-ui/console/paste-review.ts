@@ -5,7 +5,7 @@ import {
   formatServerAlias,
   isClusterNodeId,
   isContainerId,
-  isUnidentifiedServerAlias,
+  isPlaceholderAlias,
 } from '../../src/learn/paste/aliases';
 import { PASTE_LIMITS } from '../../src/learn/paste/lines';
 import type { TutorialServer } from '../../src/learn/paste/match-servers';
@@ -58,9 +58,7 @@ export function pasteReviewPanel(review: PasteReview, context: RenderContext): V
   };
   const serversToChooseFor = serversToAskAbout(review).sort(byLabel);
   const matchedServers = mentionedServers
-    .filter(
-      ({ aliases, node }) => node && !aliases.includes(node.name) && !aliases.some(isUnidentifiedServerAlias),
-    )
+    .filter(({ aliases, node }) => node && !aliases.includes(node.name) && !aliases.some(isPlaceholderAlias))
     .sort(byLabel);
   const runLabel =
     tickedCommands.length === 0 && pause ? t('Continue') : t('Run {0} commands', tickedCommands.length);

@@ -1,7 +1,7 @@
 import {
   formatServerAlias,
-  isUnidentifiedServerAlias,
-  isUnnamedServerAlias,
+  isPlaceholderAlias,
+  isPlaceholderForUnnamedServer,
   type PastedServerAlias,
 } from '../../src/learn/paste/aliases';
 import type { TutorialRole } from '../../src/learn/paste/headings';
@@ -169,7 +169,7 @@ export class PastedText {
         const reply = roleInReply ? [sampleReplyForRole(roleInReply, args)] : [];
         // A call that cannot be read is asked about again.
         const lines =
-          isUnidentifiedServerAlias(server) || nodes.length === 0
+          isPlaceholderAlias(server) || nodes.length === 0
             ? [
                 `redis-cli -h $SERVER # ${formatServerAlias(server)}`,
                 formatPrompt('redis', database) + line,
@@ -197,12 +197,12 @@ export const serversToAskAbout = ({
   mentionedServers.filter(({ aliases, node }) =>
     commands.some(({ commandIndex: at, unmatchedAliases, isChecked }) => {
       const command = paste.commands[at];
-      if (!command || (aliases.some(isUnidentifiedServerAlias) && !aliases.includes(command.server ?? '')))
+      if (!command || (aliases.some(isPlaceholderAlias) && !aliases.includes(command.server ?? '')))
         return false;
-      if (node) return aliases.some(isUnidentifiedServerAlias);
+      if (node) return aliases.some(isPlaceholderAlias);
       if (!isChecked && mayNotBeCommand(command)) return false;
       return aliases.some(
-        (alias) => unmatchedAliases.includes(alias) && (isChecked || isUnnamedServerAlias(alias)),
+        (alias) => unmatchedAliases.includes(alias) && (isChecked || isPlaceholderForUnnamedServer(alias)),
       );
     }),
   );

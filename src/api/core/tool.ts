@@ -4,7 +4,7 @@ import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate, text } from '../../core/model/text';
 import type { KeyConflictResolver } from '../../diagnosis/repair-plans/repair-plan';
-import { prepareTopologyForChange } from '../../topologies/find-topologies';
+import { undoInterruptedChangesAndReadTopology } from '../../topologies/find-topologies';
 import type { Confirmation } from '../../topologies/proposal';
 import { parseToolInput, parseToolInputWithNotes, type ToolInput, type ToolName } from './tool-inputs';
 
@@ -17,7 +17,7 @@ export interface AssistantTool {
    * there is nothing to do, and `invoke` then explains why.
    */
   confirm?(app: Application, input: object): Promise<Confirmation | undefined>;
-  /** Whether `prepareConfirmation` has returned a plan for this input that has not been carried out. */
+  /** Whether `confirm` has returned a plan for this input that has not been carried out. */
   hasPendingPlan?(input: object): boolean;
   /** @returns the result for the assistant, in English */
   invoke(app: Application, input: object, call: ToolCallContext): Promise<string>;
@@ -72,8 +72,11 @@ export function defineToolWithConfirmation<Name extends ToolName>(
       const notes = [...inputNotes];
       if (acceptsLoss(input)) notes.push(text('This operation continues even if it loses data.'));
       const toolPlan = await createPlan(app, input, (topology) =>
-        prepareTopologyForChange(app, topology, { signal: NEVER_ABORTED, reportStep() {} }, (note) =>
-          notes.push(note),
+        undoInterruptedChangesAndReadTopology(
+          app,
+          topology,
+          { signal: NEVER_ABORTED, reportStep() {} },
+          (note) => notes.push(note),
         ),
       );
       plans.store(input, toolPlan);

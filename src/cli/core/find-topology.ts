@@ -14,9 +14,9 @@ import { groupAsOneTopology, regroupStoppedTopology } from '../../diagnosis/disc
 import {
   interruptedDrillRemarks,
   NodeInsteadOfTopologyFailure,
-  prepareTopologyForChange,
   readTopology,
   StoppedContainerFailure,
+  undoInterruptedChangesAndReadTopology,
 } from '../../topologies/find-topologies';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
@@ -142,7 +142,7 @@ async function prepareTopology(
   const warn = (note: Text): void => out.warn(note);
   const openedTopology = await (options.dryRun
     ? readTopology(app, name)
-    : prepareTopologyForChange(app, name, operation, warn));
+    : undoInterruptedChangesAndReadTopology(app, name, operation, warn));
   if (options.dryRun) interruptedDrillRemarks(app, openedTopology.id).forEach(warn);
   const topology = await waitForLoadedTopology(app, openedTopology, actionToPrecheck, operation);
   assertActionPossible(topology, actionToPrecheck);

@@ -10,7 +10,7 @@ import { SPRING_BOOT } from '../../drills/programs/advice/spring-boot-advice';
 import { programLabelOf } from '../../drills/programs/child-program';
 import type { ForwardedConnectionSettings } from '../../drills/programs/forward-nodes';
 import type { ListeningEndpoint } from '../../drills/programs/master-endpoint';
-import { prepareTopologyForChange } from '../../topologies/find-topologies';
+import { undoInterruptedChangesAndReadTopology } from '../../topologies/find-topologies';
 import type { TemporaryTopology } from '../../topologies/runs/temporary-topology';
 import type { CliInvocation } from '../core/invocation';
 import type { HttpRequestFlags } from '../topologies/arguments/request-options';
@@ -44,7 +44,7 @@ export async function runWithDrill(
 ): Promise<boolean> {
   const { app, out, operation } = invocation;
   const [file = '', ...args] = programArgs;
-  const topology = await prepareTopologyForChange(app, id, operation);
+  const topology = await undoInterruptedChangesAndReadTopology(app, id, operation);
   const verdictOptions = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options, beganAt: Date.now() };
   const holdMs = holdLimitMsOf(options);
   const drillContext = { ...drillOperationContext(invocation, verdictOptions), isTopologyDisposable: true };

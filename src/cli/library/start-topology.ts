@@ -34,7 +34,7 @@ import { seedDataFromFields } from '../../topologies/backup/seed';
 import { assertNewTopologiesReachable } from '../../topologies/connection-code/program-access';
 import { portRequirementsOf } from '../../topologies/create/wanted-ports';
 import { proposeFailover } from '../../topologies/failover/failover';
-import { prepareTopologyForChange } from '../../topologies/find-topologies';
+import { undoInterruptedChangesAndReadTopology } from '../../topologies/find-topologies';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import type { NodeActionName } from '../../topologies/node-actions/node-actions';
 import { proposeNodeAction } from '../../topologies/node-actions/propose-node-action';
@@ -166,7 +166,7 @@ function createTestTopology(
   const runOnTopology = <T>(callback: (topology: TopologySnapshot) => Promise<T>): Promise<T> => {
     const call = withFullErrorMessage(async () => {
       if (removalController.signal.aborted) throw new Failure(text('{0} has been removed', name));
-      return callback(await prepareTopologyForChange(app, temporaryTopology.id, operation));
+      return callback(await undoInterruptedChangesAndReadTopology(app, temporaryTopology.id, operation));
     });
     runningCalls.add(call);
     return call.finally(() => runningCalls.delete(call));

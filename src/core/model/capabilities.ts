@@ -64,10 +64,10 @@ export function nodeCapabilities(
     ...(isRunning && !discovered.includes('locked') ? ['drillable'] : []),
     ...(topology.partition ? ['healable'] : []),
     ...(canPartition(node, topology) ? ['partitionable'] : []),
-    ...(canFailOver ? ['switchable'] : []),
+    ...(canFailOver ? ['canFailOver'] : []),
     ...(canDrainSlots ? ['drainable'] : []),
-    ...(isMasterOfOurs ? ['replicable'] : []),
-    ...(isMasterOfOurs && topology.shape === 'cluster' ? ['shrinkable'] : []),
+    ...(isMasterOfOurs ? ['canAddReplica'] : []),
+    ...(isMasterOfOurs && topology.shape === 'cluster' ? ['canRemoveShard'] : []),
     ...(canRemoveNodes(topology) ? ['leavable'] : []),
   ];
   return withoutRefused(candidates, topology);
@@ -84,15 +84,15 @@ const ACTION_BY_CAPABILITY: Readonly<Partial<Record<string, GuardedTopologyActio
   killable: 'kill',
   partitionable: 'partition',
   drillable: 'drill',
-  switchable: 'failOver',
+  canFailOver: 'failOver',
   drainable: 'moveSlots',
   movable: 'moveSlots',
-  shardable: 'addNodes',
-  replicable: 'addNodes',
-  watchable: 'addNodes',
-  unwatched: 'addNodes',
+  canAddShard: 'addNodes',
+  canAddReplica: 'addNodes',
+  canAddSentinel: 'addNodes',
+  canAddSentinels: 'addNodes',
   leavable: 'removeNode',
-  shrinkable: 'removeNode',
+  canRemoveShard: 'removeNode',
   changeable: 'apply',
   diagnosable: 'repair',
   checkable: 'verify',
@@ -151,7 +151,7 @@ export type TopologyCapability =
   /** Its findings may be shown and repaired. */
   | 'diagnosable'
   /** It is complete, and a node runs. */
-  | 'verifiable'
+  | 'running'
   /** Verify may run, which it may not while manual mode hides the findings. */
   | 'checkable'
   | 'drillable'
@@ -165,10 +165,8 @@ export type TopologyCapability =
   | 'exportable'
   /** Its settings and version can be changed. */
   | 'changeable'
-  /** A shard can be removed. */
-  | 'shrinkable'
-  /** Its master can hand over to a replica. */
-  | 'switchable'
+  | 'canRemoveShard'
+  | 'canFailOver'
   /** Its slots can be moved. */
   | 'movable'
   /** It has open slots: a migration is running or was interrupted. */
@@ -177,10 +175,8 @@ export type TopologyCapability =
   | 'announceable'
   /** It was created with a password. */
   | 'secret'
-  /** It has TLS, so there is a certificate authority for clients to trust. */
-  | 'certified'
-  /** What programs send to it can be checked for Cluster. */
-  | 'recordable'
+  | 'hasTls'
+  | 'canCheckForCluster'
   /** Its servers are watched by address or in Kubernetes. */
   | 'addressed'
   /** The user can stop watching it. */
@@ -196,9 +192,9 @@ export type TopologyCapability =
   | 'removable';
 
 const CAPABILITIES_WHILE_RUNNING: readonly TopologyCapability[] = [
-  'verifiable',
+  'running',
   'checkable',
-  'switchable',
+  'canFailOver',
   'drillable',
   'sampleable',
   'savable',
@@ -218,10 +214,10 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (topology.state === 'incomplete') capabilities.push('finishable');
   if (topology.state === 'complete' && containerCapabilitySet.has('reachable'))
     capabilities.push(...CAPABILITIES_WHILE_RUNNING);
-  if (topology.origin === 'created' && topology.shape !== 'cluster' && capabilities.includes('verifiable'))
-    capabilities.push('recordable');
+  if (topology.origin === 'created' && topology.shape !== 'cluster' && capabilities.includes('running'))
+    capabilities.push('canCheckForCluster');
   if (topology.spec && topology.spec.auth !== 'none') capabilities.push('secret');
-  if (usesTls(topology) && topology.nodes.length > 0) capabilities.push('certified');
+  if (usesTls(topology) && topology.nodes.length > 0) capabilities.push('hasTls');
   if (
     topology.state === 'complete' &&
     topology.shape === 'cluster' &&
@@ -237,7 +233,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (containerCapabilitySet.has('reachable')) capabilities.push(...additionCapabilities(topology));
   if (canRemoveNodes(topology) && containerCapabilitySet.has('reachable')) {
     capabilities.push('changeable');
-    if (topology.shape === 'cluster') capabilities.push('shrinkable');
+    if (topology.shape === 'cluster') capabilities.push('canRemoveShard');
   }
   if (startableNodes(topology).length > 0) capabilities.push('startableAll');
   if (topology.partition ?? topology.unhealedPartition) capabilities.push('healable');
@@ -246,13 +242,13 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
 }
 
 /** The context values for each {@link NodeAdditionKind}. */
-type AdditionCapability = 'shardable' | 'replicable' | 'watchable' | 'unwatched';
+type AdditionCapability = 'canAddShard' | 'canAddReplica' | 'canAddSentinel' | 'canAddSentinels';
 
 const CAPABILITY_BY_ADDITION: Readonly<Record<NodeAdditionKind, AdditionCapability>> = {
-  shard: 'shardable',
-  replica: 'replicable',
-  sentinel: 'watchable',
-  sentinels: 'unwatched',
+  shard: 'canAddShard',
+  replica: 'canAddReplica',
+  sentinel: 'canAddSentinel',
+  sentinels: 'canAddSentinels',
 };
 
 /** The possible additions to a topology, as the context values that menus' `when` clauses match. */

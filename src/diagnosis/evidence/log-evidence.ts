@@ -26,7 +26,7 @@ export async function readPodLogEvidence(
   round: EvidenceGatheringContext,
 ): Promise<LogEvidence> {
   const { readLogOf: outputOf } = round;
-  const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
+  const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.pendingInitContainer;
   if (!outputOf || !node.pod || hasNoOutput || !mayLogExplainProblem(node, round.topology)) return {};
   const output = await createFailSafeReader(node, round)('log', () => outputOf(node.id));
   return output === undefined ? { isLogUnreadable: true } : toLogEvidence(node, parseMaskedLog(output), []);

@@ -44,10 +44,19 @@ export function passwordFromPodLine(variable: string, masters: readonly NodeSnap
 }
 
 export const kubectlLogsLine = (
-  { kubectl, name, container, waitsFor }: PodFacts,
+  { kubectl, name, container, pendingInitContainer }: PodFacts,
   ...options: string[]
 ): string =>
-  shellCommandLine(...kubectl, 'logs', name, '-c', waitsFor ?? container, '--tail', '50', ...options);
+  shellCommandLine(
+    ...kubectl,
+    'logs',
+    name,
+    '-c',
+    pendingInitContainer ?? container,
+    '--tail',
+    '50',
+    ...options,
+  );
 
 export const kubectlDescribeLine = ({ kubectl, name }: PodFacts): string =>
   shellCommandLine(...kubectl, 'describe', 'pod', name);

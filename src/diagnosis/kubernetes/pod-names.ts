@@ -5,14 +5,14 @@ import { type Text, text } from '../../core/model/text';
 /** Why the cluster's DNS has no such name, although it means this pod; undefined if it may have. */
 export function whyNameIsNotInDns(
   host: string,
-  { name, namespace, isPublished, hosts }: PodFacts,
+  { name, namespace, hasDnsRecord, hosts }: PodFacts,
 ): Text | undefined {
   const shortName = withoutNamespace(host, namespace) ?? host;
   if (shortName === name && hosts.filter((one) => one === name).length === 1)
     return text(
       'The name of a pod alone resolves only inside that pod. Others need the name of its headless Service after it.',
     );
-  return shortName.startsWith(`${name}.`) && !isPublished
+  return shortName.startsWith(`${name}.`) && !hasDnsRecord
     ? text(
         'Its headless Service does not publish a pod that is not ready, unless it has “publishNotReadyAddresses: true”.',
       )

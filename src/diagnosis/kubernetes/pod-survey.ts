@@ -281,8 +281,12 @@ export class NamespacePodPoller {
   };
 }
 
-const logPath = ({ name, container, waitsFor }: PodFacts, tailLines: number, extraQuery: string): string =>
-  `pods/${name}/log?container=${waitsFor ?? container}&tailLines=${tailLines}${extraQuery}`;
+const logPath = (
+  { name, container, pendingInitContainer }: PodFacts,
+  tailLines: number,
+  extraQuery: string,
+): string =>
+  `pods/${name}/log?container=${pendingInitContainer ?? container}&tailLines=${tailLines}${extraQuery}`;
 
 /** Names topologies after their workloads. A topology keeps its name while its pods come and go. */
 class TopologyNamer {

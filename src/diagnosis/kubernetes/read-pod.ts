@@ -77,11 +77,11 @@ export function toPodFacts(
     isStateful: metadata.ownerReferences?.[0]?.kind === 'StatefulSet',
     startedAt: startedAt === undefined ? undefined : Date.parse(startedAt),
     hasSecret: passwordSecretNamesOf(pod, container).length > 0,
-    isPublished:
+    hasDnsRecord:
       Boolean(dnsName) &&
       (readyCondition?.status === 'True' || headlessService?.spec.publishNotReadyAddresses === true),
     ports: declaredPodPortsOf(pod).map(({ containerPort }) => containerPort),
-    hasNameLabel: metadata.labels?.[POD_NAME_LABEL] === metadata.name,
+    hasPodNameLabel: metadata.labels?.[POD_NAME_LABEL] === metadata.name,
     services: servicesRelatedToPod(pod, listing),
     rescueSpec: rescuePodSpecOf(pod, container, persistentVolumes),
   };
@@ -117,7 +117,7 @@ function rescuePodSpecOf(
 function stateOf(
   { spec, status }: KubernetesPod,
   containerStatus: KubernetesContainerStatus | undefined,
-): Pick<PodFacts, 'state' | 'status' | 'waitsFor'> {
+): Pick<PodFacts, 'state' | 'status' | 'pendingInitContainer'> {
   if (containerStatus?.state?.running) return { state: 'running', status: 'Running' };
   if (status?.phase === 'Failed')
     return {
@@ -137,7 +137,11 @@ function stateOf(
   const pendingInit = status?.initContainerStatuses?.find(({ ready }) => !ready);
   // While volumes cannot be mounted, no init container has been tried either.
   return pendingInit && pendingInit.state?.waiting?.reason !== 'PodInitializing'
-    ? { state: 'waiting', status: `Init:${describeContainerStatus(pendingInit)}`, waitsFor: pendingInit.name }
+    ? {
+        state: 'waiting',
+        status: `Init:${describeContainerStatus(pendingInit)}`,
+        pendingInitContainer: pendingInit.name,
+      }
     : { state: 'waiting', status: describeContainerStatus(containerStatus) };
 }
 

@@ -21,7 +21,7 @@ function purposeOf({
   if (labelEntries.some(isMasterLabel)) return 'writes';
   if (READ_SERVICE_PATTERN.test(name) || labelEntries.some(([, value]) => READ_SERVICE_PATTERN.test(value)))
     return 'reads';
-  return /-(master|primary|rw|writer?)$/.test(name) ? 'named' : 'unknown';
+  return /-(master|primary|rw|writer?)$/.test(name) ? 'writesByServiceName' : 'unknown';
 }
 
 export const declaredPodPortsOf = ({ spec }: KubernetesPod): NonNullable<KubernetesContainer['ports']> =>

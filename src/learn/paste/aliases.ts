@@ -50,7 +50,7 @@ export const isRoleAlias = (alias: PastedServerAlias): boolean =>
 export const placeholderAliasForUnparsedLine = (line: string): PastedServerAlias =>
   `?${maskSecrets(line.slice(0, 1000)).replaceAll(':', ' ')}?`;
 
-export const isUnidentifiedServerAlias = (alias: PastedServerAlias): boolean => alias.startsWith('?');
+export const isPlaceholderAlias = (alias: PastedServerAlias): boolean => alias.startsWith('?');
 
 /** Stands for a server that the text does not name. `quote` shows the user which passage is meant. */
 export const placeholderAliasForUnnamedServer = (quote: string, number: number): PastedServerAlias =>
@@ -60,13 +60,13 @@ export const placeholderAliasForUnnamedServer = (quote: string, number: number):
       .slice(0, 100)}`,
   );
 
-export const isUnnamedServerAlias = (alias: PastedServerAlias): boolean => alias.startsWith('?#');
+export const isPlaceholderForUnnamedServer = (alias: PastedServerAlias): boolean => alias.startsWith('?#');
 
 /** How an alias is shown: ids are shortened. */
 export const formatServerAlias = (alias: PastedServerAlias): string =>
   isClusterNodeId(alias)
     ? `${alias.slice(0, 8)}…`
-    : isUnidentifiedServerAlias(alias)
+    : isPlaceholderAlias(alias)
       ? alias.slice(1, -1)
       : alias.replace(/^:/, '');
 

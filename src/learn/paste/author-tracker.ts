@@ -5,7 +5,7 @@ import {
   DEFAULT_REDIS_PORT,
   isContainerId,
   isLocalOrNoHost,
-  isUnidentifiedServerAlias,
+  isPlaceholderAlias,
   type PastedServerAlias,
   placeholderAliasForUnparsedLine,
   serverAliasForAddress,
@@ -223,7 +223,7 @@ export class AuthorLocationTracker {
     if (
       session.kind === 'open' &&
       session.sentence &&
-      !isUnidentifiedServerAlias(session.server) &&
+      !isPlaceholderAlias(session.server) &&
       this.#promptStage !== 'used'
     )
       this.openUnparsedPrompt(session.sentence, true);
@@ -288,7 +288,7 @@ export class AuthorLocationTracker {
 }
 
 function aliasInContainer(container: PastedServerAlias, port: number | undefined): PastedServerAlias {
-  if (isUnidentifiedServerAlias(container)) return container;
+  if (isPlaceholderAlias(container)) return container;
   const containerPort = splitServerAlias(container).port;
   if (port === undefined || port === containerPort || port === DEFAULT_REDIS_PORT) return container;
   return containerPort === undefined ? `${container}:${port}` : `:${port}`;

@@ -7,8 +7,8 @@ import {
   isClusterNodeId,
   isContainerId,
   isNodeOrContainerId,
+  isPlaceholderAlias,
   isSentinelPort,
-  isUnidentifiedServerAlias,
   type PastedServerAlias,
   type ServerAliasGroup,
   splitServerAlias,
@@ -95,7 +95,7 @@ function proposeMatches(clues: ServerMatchingClues, topology: TopologySnapshot):
   const isSentinel = (aliases: readonly PastedServerAlias[]): boolean =>
     isUsedAs(aliases, 'sentinel') ||
     // A name or a port counts less than what the text does with the server.
-    (aliases.some((alias) => /sentinel|:26\d{3}$/i.test(alias) && !isUnidentifiedServerAlias(alias)) &&
+    (aliases.some((alias) => /sentinel|:26\d{3}$/i.test(alias) && !isPlaceholderAlias(alias)) &&
       !clues.mentions.some(({ alias, mustBeDataNode }) => mustBeDataNode && aliases.includes(alias)));
   /** The first role that the text shows. A failover may change it later. */
   const roleOf = (aliases: ServerAliases): ServerAliasMention['roleOnceConnected'] =>
@@ -158,7 +158,7 @@ function proposeMatches(clues: ServerMatchingClues, topology: TopologySnapshot):
       matcher.matchEach((aliases) => (aliases === firstMaster ? master : undefined));
       const [masterInText, secondMaster] = matcher.unmatchedServers.filter(
         (aliases) =>
-          roleOf(aliases) === 'master' && !hasRoleName(aliases) && !aliases.some(isUnidentifiedServerAlias),
+          roleOf(aliases) === 'master' && !hasRoleName(aliases) && !aliases.some(isPlaceholderAlias),
       );
       matcher.matchEach((aliases) => (aliases === masterInText && !secondMaster ? master : undefined));
       if (serversInScope.length === nodes.length && serversInScope.every(addressAliasOf))
@@ -176,7 +176,7 @@ function proposeMatches(clues: ServerMatchingClues, topology: TopologySnapshot):
           (isMasterMatched && (isUsedAs(one, 'joining') || (master && roleOf(one) === 'replica'))),
       );
       matcher.matchToSpareNodes(
-        interchangeable.filter((one) => !one.some(isUnidentifiedServerAlias)),
+        interchangeable.filter((one) => !one.some(isPlaceholderAlias)),
         master,
       );
       // The other servers that the text goes on with are the replicas that it has not named.
@@ -185,7 +185,7 @@ function proposeMatches(clues: ServerMatchingClues, topology: TopologySnapshot):
       );
       const isUnnamedReplica = (server: ServerAliases): boolean =>
         !isUsedAs(server, 'joining') &&
-        !server.some(isUnidentifiedServerAlias) &&
+        !server.some(isPlaceholderAlias) &&
         (roleOf(server) === 'replica' ||
           (!roleOf(server) &&
             !isUsedAs(server, 'master') &&
@@ -214,7 +214,7 @@ const subnetPrefixOf = (aliases: ServerAliases): string | undefined =>
 export function nodeNamesToRemember(servers: readonly TutorialServer[]): NodeNameByAlias {
   return Object.fromEntries(
     servers.flatMap(({ aliases, node }) =>
-      aliases.flatMap((alias) => (node && !isUnidentifiedServerAlias(alias) ? [[alias, node.name]] : [])),
+      aliases.flatMap((alias) => (node && !isPlaceholderAlias(alias) ? [[alias, node.name]] : [])),
     ),
   );
 }
@@ -244,9 +244,7 @@ function groupAliases({ mentions, aliasGroups }: ServerMatchingClues): PastedSer
       ...aliases.filter((alias) => !isClaimedByOtherServer(alias, primaryAlias)),
     ]),
   ];
-  const aliases = [...new Set(sameServerAliasLists.flat())].filter(
-    (alias) => !isUnidentifiedServerAlias(alias),
-  );
+  const aliases = [...new Set(sameServerAliasLists.flat())].filter((alias) => !isPlaceholderAlias(alias));
   const hostsByPort = new Map<number, Set<string>>();
   for (const alias of aliases) {
     const { name, port } = splitServerAlias(alias);

@@ -4,7 +4,7 @@ import { parseClusterToolLine, replaceNodeIdsInCall } from '../console/cluster-t
 import { matchesCommandName } from '../console/typed-command';
 import {
   isClusterNodeId,
-  isUnidentifiedServerAlias,
+  isPlaceholderAlias,
   type PastedServerAlias,
   type ServerAliasGroup,
   serverAliasForAddressText,
@@ -80,7 +80,7 @@ export function serverMentionsInCommand({
       ? [
           {
             alias: server,
-            usedAs: isForSentinel ? 'sentinel' : isUnidentifiedServerAlias(server) ? undefined : joiningUsage,
+            usedAs: isForSentinel ? 'sentinel' : isPlaceholderAlias(server) ? undefined : joiningUsage,
           } as const,
         ]
       : []),

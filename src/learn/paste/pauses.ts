@@ -12,7 +12,7 @@ import {
 } from '../../core/model/topology';
 import { formatHostPortArgs } from '../console/addresses';
 import { joinCommandLine } from '../console/command-line';
-import { DEFAULT_REDIS_PORT, isUnnamedServerAlias, type PastedServerAlias } from './aliases';
+import { DEFAULT_REDIS_PORT, isPlaceholderForUnnamedServer, type PastedServerAlias } from './aliases';
 import { type ServerLifecycleStep, stopPhraseIn, takesServerDown } from './lifecycle-steps';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import type { MatchedPaste } from './paste-context';
@@ -72,7 +72,7 @@ export function findNextPastePause(paste: MatchedPaste): PastePause | undefined 
   const guessNode = (): NodeSnapshot | undefined => {
     if (action === 'start') return soleValue(topology.nodes.filter((node) => !isContainerRunning(node)));
     if (command && !server) return consoleNode;
-    if (server && !isUnnamedServerAlias(server)) return undefined;
+    if (server && !isPlaceholderForUnnamedServer(server)) return undefined;
     const stopPhrase = stopPhraseIn(sentence);
     const words = stopPhrase.match(/\w[\w.:-]*\w/g) ?? [];
     const namedNodes = nodesOf(words.flatMap((word) => [word, `:${word}`, `${word}:${DEFAULT_REDIS_PORT}`]));

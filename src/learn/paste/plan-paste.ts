@@ -7,7 +7,12 @@ import { joinCommandLine } from '../console/command-line';
 import { configLineToSentinelConfigSet, configLineToSentinelSet } from '../console/rewrite';
 import { matchesCommandName } from '../console/typed-command';
 import { rematchAfterFailover } from './after-failover';
-import { formatServerAlias, isClusterNodeId, isUnnamedServerAlias, type PastedServerAlias } from './aliases';
+import {
+  formatServerAlias,
+  isClusterNodeId,
+  isPlaceholderForUnnamedServer,
+  type PastedServerAlias,
+} from './aliases';
 import { commandHasPassword, PastedCommandChecker } from './cautions';
 import { assignReplicaOfLinesToNodes, type CommandTarget } from './configured-replicas';
 import { takesServerDown } from './lifecycle-steps';
@@ -243,7 +248,7 @@ function explainUnmatchedServers(
   if (unmatchedAliases.some((alias) => paste.serverOf(alias)?.hasNoNodeLeft)) return tooManyServersMessage();
   const id = lacksNodes ? unmatchedAliases.find(isClusterNodeId) : undefined;
   if (id) return text('{0} may be a server for which this topology has no node', formatServerAlias(id));
-  const unnamed = unmatchedAliases.find(isUnnamedServerAlias);
+  const unnamed = unmatchedAliases.find(isPlaceholderForUnnamedServer);
   return unnamed
     ? text(
         'the text does not say where this runs: choose the node for {0}',

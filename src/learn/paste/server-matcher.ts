@@ -1,8 +1,8 @@
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import {
   isNodeOrContainerId,
+  isPlaceholderAlias,
   isRoleAlias,
-  isUnidentifiedServerAlias,
   type PastedServerAlias,
   serverAliasForAddress,
   splitServerAlias,
@@ -12,7 +12,7 @@ export type ServerAliases = readonly PastedServerAlias[];
 
 /** The kind of an alias, if a server has only one of that kind. */
 function aliasKindOf(alias: PastedServerAlias): string | undefined {
-  if (isRoleAlias(alias) || isUnidentifiedServerAlias(alias)) return undefined;
+  if (isRoleAlias(alias) || isPlaceholderAlias(alias)) return undefined;
   if (isNodeOrContainerId(alias)) return `id ${alias.length}`;
   if (alias.startsWith(':')) return 'port';
   if (/^[\d.]+:/.test(alias)) return 'ip';

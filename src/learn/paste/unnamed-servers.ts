@@ -6,8 +6,8 @@ import { parseClusterToolLine } from '../console/cluster-tool-command';
 import { matchesCommandName } from '../console/typed-command';
 import {
   isLocalOrNoHost,
+  isPlaceholderAlias,
   isSentinelPort,
-  isUnidentifiedServerAlias,
   type PastedServerAlias,
   placeholderAliasForUnnamedServer,
   type ServerAliasGroup,
@@ -142,7 +142,7 @@ function createUnnamedPredicate(
     const hasSeveralServers = textHasSeveralServers || hasServerHintInIntro(command);
     if (!server) return hasSeveralServers;
     if (!isDefaultServerAlias(server))
-      return mayHaveSwitchedServer === true && !(isUnidentifiedServerAlias(server) && section.showsCliStart);
+      return mayHaveSwitchedServer === true && !(isPlaceholderAlias(server) && section.showsCliStart);
     if (replicaOfCommands.length === 0 && server === DEFAULT_ADDRESS_ALIAS && !mayHaveSwitchedServer)
       return false;
     const showsCliCall = sourceForm === 'shell' || section.showsCliStart;

@@ -67,7 +67,7 @@ export async function askToResolveKeyConflict({
 /** Checks that a topology works, and shows each check with its evidence. */
 export const verifyTopologyCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to verify');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, log, showReport } = context;
   const mayWriteKeys = topology.origin === 'created' || (await askToWriteTestKeys(topology));
   const { checks, failoverConditions: conditions } = await withNotificationProgress(

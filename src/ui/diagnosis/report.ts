@@ -51,7 +51,7 @@ export const saveTopologyReportCommand: CommandHandler = async (baseContext, arg
   const currentExercise = allExercises.find((one) => one.topology.id === topology.id);
   if (currentExercise && (topology.exercise || (await askWhetherExerciseReport())))
     return chooseAndSaveExerciseReport(context, allExercises, currentExercise);
-  const isRunning = topologyCapabilities(topology).includes('verifiable');
+  const isRunning = topologyCapabilities(topology).includes('running');
   const mayWriteKeys =
     topology.origin === 'created' ||
     (isRunning && topology.origin === 'discovered' && (await askToWriteTestKeys(topology)));

@@ -24,7 +24,7 @@ function setStopCallback(stop: (() => void) | undefined): void {
 /** Records what programs send to a topology until the user stops it, and shows what a cluster would do with that. */
 export const checkClusterCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select the topology that your program uses');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'recordable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'canCheckForCluster');
   if (requestStop)
     throw new Failure(text('A cluster check is already running'), {
       next: text('Stop it in the status bar first.'),

@@ -32,7 +32,7 @@ export const openEndpointCommand: CommandHandler = async (baseContext, args) => 
   const clickedEndpoint = endpointsByTopologyId.get(String(args[0]));
   if (clickedEndpoint) return clickedEndpoint.showNotification();
   const prompt = text('Select a topology for the endpoint');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, log, storageFolder } = context;
   const { id, name, shape } = topology;
   if (endpointsByTopologyId.has(id)) return endpointsByTopologyId.get(id)?.showNotification();

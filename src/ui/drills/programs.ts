@@ -29,7 +29,7 @@ export const watchProgramsCommand: CommandHandler = async (baseContext, args) =>
   // A watch can also be stopped while its topology cannot be found, for example because the engine is unreachable.
   if (stopWatch(args[0])) return;
   const prompt = text('Select a topology to watch the programs that use it');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const { id, name } = topology;
   if (stopWatch(id)) return;
   const controller = new AbortController();

@@ -47,7 +47,7 @@ import { findOpenEndpoint } from '../drills/endpoint';
  */
 export const copyConnectionCodeCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology for the connection code');
-  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, log } = context;
   const topology = await monitor.queryNodesOrThrow(pickedTopology.id);
   const items = CONNECTION_CODE_GENERATORS.map((client) => ({ label: client.name, client }));
@@ -284,7 +284,7 @@ async function confirmEndpointChange(
  */
 export const setTerminalVariablesCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology for new terminals');
-  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, log, terminalEnvironment, storageFolder } = context;
   const topology = await monitor.queryNodesOrThrow(pickedTopology.id);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
@@ -338,7 +338,7 @@ export const clearTerminalVariablesCommand: CommandHandler = async ({ terminalEn
  */
 export const exportCaCertificateCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to export its CA certificate');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'certified');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'hasTls');
   const certificate = await context.monitor.credentials.caCertificateOf(topology.id);
   if (certificate === undefined) throw new Failure(text('{0} does not use TLS', topology.name));
   const targetFile = await chooseFileToSave(`${topology.name}-ca.crt`, {

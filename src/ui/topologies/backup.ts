@@ -54,7 +54,7 @@ import { queryAndWaitForDataLoading } from './query-loaded';
 /** Saves a topology's current data under a name. */
 export const backUpCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to back up');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, log } = context;
   const { completed: backups } = await listBackups(await monitor.connect());
   const takenNames = backups.map(({ name }) => name);
@@ -140,7 +140,7 @@ async function chooseOtherTopology(monitor: EngineMonitor, backup: Backup): Prom
 }
 
 const restorableTopologies = ({ store }: EngineMonitor): TopologySnapshot[] =>
-  store.topologies.filter((one) => topologyCapabilities(one).includes('verifiable'));
+  store.topologies.filter((one) => topologyCapabilities(one).includes('running'));
 
 /** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
 async function confirmAndReplaceData(
@@ -342,7 +342,7 @@ const backupItems = (backups: readonly Backup[]): BackupItem[] =>
 /** Replaces a topology's data with that of snapshots or append-only files. */
 export const importDataCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to import data into');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const uris = await window.showOpenDialog({
     title: t('Import RDB files into {0}', topology.name),
     openLabel: t('Import'),

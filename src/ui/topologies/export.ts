@@ -22,7 +22,7 @@ import { saveAsFileCommand } from './topology-file-commands';
 /** Exports a topology as files that recreate it without this extension. The second argument may name their format. */
 export const exportTopologyCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to export');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, log } = context;
   const format = args[1] === 'compose' || args[1] === 'script' ? args[1] : await chooseExportFormat();
   const blueprint = await withViewProgress(log, (operation) =>
@@ -122,7 +122,7 @@ export const saveOrExportCommand: CommandHandler = async (baseContext, args) => 
     run: () => copyDiagnosisCommand(context, [id]),
   };
   const items = [
-    ...(capabilities.includes('verifiable')
+    ...(capabilities.includes('running')
       ? [reportItem, fileItem, ...(capabilities.includes('exportable') ? exportItems : [])]
       : capabilities.includes('removable')
         ? [reportItem]

@@ -36,7 +36,7 @@ import { queryAndWaitForDataLoading } from './query-loaded';
  */
 export const failoverCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to fail over');
-  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'running');
   const topology = await queryAndWaitForDataLoading(context, pickedTopology.id, 'failOver');
   const node = topology.nodes.find(({ id }) => id === args[0]);
   const clickedShard = node && shardOfNode(topology, node.id);

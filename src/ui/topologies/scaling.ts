@@ -38,7 +38,7 @@ import { askForReplicaAddition, askForShardAddition } from './wizard/addition';
 
 export const addReplicaCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to add a replica to');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'replicable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'canAddReplica');
   const currentTopology = await queryAndWaitForDataLoading(context, topology.id, 'addNodes');
   const proposal = await askForReplicaAddition(currentTopology, args[0] ?? getSelectedRowId(), (addition) =>
     proposeNodeAddition(context, currentTopology, addition),
@@ -49,7 +49,7 @@ export const addReplicaCommand: CommandHandler = async (baseContext, args) => {
 /** Adds a sentinel and recommends a quorum, which is then set on all sentinels. */
 export const addSentinelCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to add a sentinel to');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'watchable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'canAddSentinel');
   const currentTopology = await queryAndWaitForDataLoading(context, topology.id, 'addNodes');
   const quorum = await askForQuorum(currentTopology);
   await confirmAndAdd(context, currentTopology, { kind: 'sentinels', count: 1, quorum });
@@ -83,7 +83,7 @@ const SENTINEL_COUNTS = [3, 5, 1];
 /** Adds sentinels to a replication topology, which turns it into a Sentinel topology. */
 export const addSentinelsCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to add sentinels to');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'unwatched');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'canAddSentinels');
   const items = SENTINEL_COUNTS.map((count) => ({
     label: count === 1 ? t('1 sentinel') : t('{0} sentinels', count),
     description: t('quorum {0}', majorityOf(count)),
@@ -103,7 +103,7 @@ export const addSentinelsCommand: CommandHandler = async (baseContext, args) => 
 /** Adds a master with replicas to a cluster and, if the user wants, moves its share of the slots to it. */
 export const addShardCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a cluster to add a shard to');
-  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'shardable');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'canAddShard');
   const topology = await queryAndWaitForDataLoading(context, pickedTopology.id, 'addNodes');
   const { answers, proposal } = await askForShardAddition(topology, (addition) =>
     proposeNodeAddition(context, topology, addition),
@@ -164,7 +164,7 @@ export const removeNodeCommand: CommandHandler = async (baseContext, args) => {
 /** Moves a master's slots to the others, and removes it with its replicas. */
 export const removeShardCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a cluster to remove a shard from');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'shrinkable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'canRemoveShard');
   const currentTopology = await context.monitor.queryNodesOrThrow(topology.id);
   const items = topologyStructure(currentTopology).shards.flatMap(({ master, replicas }) =>
     master

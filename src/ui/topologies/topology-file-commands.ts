@@ -323,7 +323,7 @@ export const applyFileCommand: CommandHandler = async (baseContext, args) => {
 /** Saves a topology's current state as a file that recreates it. */
 export const saveAsFileCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to save as a file');
-  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'running');
   const { monitor, workspaceState } = context;
   const topology = await monitor.queryNodesOrThrow(pickedTopology.id);
   const uri = await chooseFileToSave(`${topology.name}${TOPOLOGY_FILE_SUFFIX}`, {

@@ -22,13 +22,13 @@ const TOPOLOGY_PROMPT = text('Select a topology for sample traffic');
 const SUGGESTED_RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
 
 export const startTrafficCommand: CommandHandler = async (baseContext, args) => {
-  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'running');
   await startTraffic(context, topology, DEFAULT_TRAFFIC);
 };
 
 /** Asks for a rate and a pattern, and starts, changes or removes the sample traffic. */
 export const chooseTrafficCommand: CommandHandler = async (baseContext, args) => {
-  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'running');
   const { nodes } = await context.monitor.queryNodesOrThrow(topology.id);
   const rate = await chooseRate(
     nodes.some(
@@ -50,7 +50,7 @@ export const chooseTrafficCommand: CommandHandler = async (baseContext, args) =>
 /** Stops the sample traffic and deletes its keys. */
 export const removeTrafficCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to remove the sample data from');
-  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
   const removedKeys = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
     stopTrafficAndRemoveKeys(context, topology),
   );

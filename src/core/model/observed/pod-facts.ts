@@ -17,7 +17,7 @@ export interface PodFacts extends ProcessFacts {
   /** In the words of Kubernetes, such as "CrashLoopBackOff". */
   readonly status: string;
   /** The init container that has not finished, if any. */
-  readonly waitsFor?: string | undefined;
+  readonly pendingInitContainer?: string | undefined;
   /** Why its Services do not send clients to it although it runs. */
   readonly notReady?: string | undefined;
   readonly isTerminating: boolean;
@@ -38,11 +38,11 @@ export interface PodFacts extends ProcessFacts {
   /** Whether it refers to a Secret that may have its password. */
   readonly hasSecret: boolean;
   /** Whether the cluster's DNS has its name below its headless Service now. */
-  readonly isPublished: boolean;
+  readonly hasDnsRecord: boolean;
   /** The ports that its containers declare. */
   readonly ports: readonly number[];
   /** Whether a selector can choose it by its name. */
-  readonly hasNameLabel: boolean;
+  readonly hasPodNameLabel: boolean;
   /** The Services of its namespace that may concern it. */
   readonly services: readonly PodService[];
   /** The spec of a pod that does nothing but keep its lasting folders mounted. Undefined if it has none that can be shared. */
@@ -62,8 +62,8 @@ export const shortPodStatus = ({ status }: PodFacts): string => status.replace(/
 /** A Service as it concerns one server. */
 export interface PodService {
   readonly name: string;
-  /** `named`: only its name speaks of writes, which may also be the name of a release. */
-  readonly purpose: 'writes' | 'named' | 'reads' | 'unknown';
+  /** `writesByServiceName`: only its name speaks of writes, which may also be the name of a release. */
+  readonly purpose: 'writes' | 'writesByServiceName' | 'reads' | 'unknown';
   readonly selector: Readonly<Record<string, string>>;
   /** The labels of the selector that the pod lacks, each with the pod's own value. Empty if the Service selects it. */
   readonly differing: Readonly<Record<string, string | undefined>>;

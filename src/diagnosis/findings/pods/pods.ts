@@ -28,13 +28,14 @@ export const podNotRunningRule = defineRule({
       ({ pod }) => pod.status,
     ).map((nodes): RuleMatchDraft => {
       const [{ pod, evidence }] = nodes;
-      const initLogMessage = pod.waitsFor && (evidence?.fatalLine ?? evidence?.log?.at(-1)?.message);
+      const initLogMessage =
+        pod.pendingInitContainer && (evidence?.fatalLine ?? evidence?.log?.at(-1)?.message);
       return {
         what: initLogMessage
           ? text(
               '{0} is not running, because its init container {1} does not finish: {2}',
               joinPodNames(nodes),
-              pod.waitsFor,
+              pod.pendingInitContainer,
               maskSecrets(initLogMessage),
             )
           : text('{0} is not running: {1}', joinPodNames(nodes), pod.status),
@@ -42,7 +43,9 @@ export const podNotRunningRule = defineRule({
         why: text('It serves no clients, and takes no part in replication or a failover.'),
         nodes: nodeIdsOf(nodes),
         evidence: evidenceOfFirstFew(nodes, (node) => quotedEvidenceLine(node, node.pod.status)),
-        remedy: adviseRunningCommand(pod.waitsFor ? kubectlLogsLine(pod) : kubectlDescribeLine(pod)),
+        remedy: adviseRunningCommand(
+          pod.pendingInitContainer ? kubectlLogsLine(pod) : kubectlDescribeLine(pod),
+        ),
         symptoms: symptomsOfUnresponsiveNodes(nodes, snapshot),
       };
     }),

@@ -20,7 +20,8 @@ const formatSelector = ({ selector }: PodService): string =>
 
 /** A Service that is called after a release selects all of its servers. */
 const isWriteService = ({ name, purpose }: PodService, dataPods: readonly PodNode[]): boolean =>
-  purpose === 'writes' || (purpose === 'named' && nodesSelectedBy(name, dataPods).length < dataPods.length);
+  purpose === 'writes' ||
+  (purpose === 'writesByServiceName' && nodesSelectedBy(name, dataPods).length < dataPods.length);
 
 function moveLabelRemedy(
   service: PodService,
@@ -47,7 +48,7 @@ function moveLabelRemedy(
 }
 
 function changeSelectorRemedy({ name, differing }: PodService, master: PodNode): RuleMatchRemedy {
-  if (!master.pod.hasNameLabel)
+  if (!master.pod.hasPodNameLabel)
     return {
       remedy: text(
         'Change the Service’s selector so that it selects only {0}, or fail over to the pod that it is meant for.',

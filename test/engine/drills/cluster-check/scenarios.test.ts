@@ -14,7 +14,7 @@ import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { startClusterCheck } from '../../../../src/drills/cluster-check/cluster-check';
 import type { OutcomeOnCluster } from '../../../../src/drills/cluster-check/finding';
 import { prepareProgramConnectionSettings } from '../../../../src/topologies/connection-code/program-access';
-import { prepareTopologyForChange } from '../../../../src/topologies/find-topologies';
+import { undoInterruptedChangesAndReadTopology } from '../../../../src/topologies/find-topologies';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { projectDir } from '../../../lab/paths';
 import { type RunResult, tryRun } from '../../../lab/run';
@@ -137,7 +137,7 @@ async function compare(
     });
   await Promise.all([empty(single), empty(cluster)]);
   // As `run --check-cluster` does it, but without a new server for each scenario.
-  const { id } = await prepareTopologyForChange(app, single.name, operation);
+  const { id } = await undoInterruptedChangesAndReadTopology(app, single.name, operation);
   const access = await prepareProgramConnectionSettings(app.monitor, id, tmpdir());
   const recording = await startClusterCheck(app, id, [], operation, { connectionSettings: access });
   onTestFinished(recording.close);

@@ -20,7 +20,7 @@ import { exportBackup } from '../../../../src/topologies/backup/export-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { createSeedLoader } from '../../../../src/topologies/backup/seed';
 import { setUpTopology } from '../../../../src/topologies/create/create';
-import { prepareTopologyForChange } from '../../../../src/topologies/find-topologies';
+import { undoInterruptedChangesAndReadTopology } from '../../../../src/topologies/find-topologies';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -182,7 +182,9 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     const users = await usersOf(t);
     const open = async (): Promise<string> => {
       const notes: string[] = [];
-      await prepareTopologyForChange(fixture.app, t.id, work(), (note) => notes.push(render(note)));
+      await undoInterruptedChangesAndReadTopology(fixture.app, t.id, work(), (note) =>
+        notes.push(render(note)),
+      );
       return notes.join();
     };
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');

@@ -22,7 +22,7 @@ test('connection code, spec and capabilities of a discovered topology follow the
     expect(requiresClientCertificates(snapshot)).toBe(tls === 'mutual');
     expect(buildConnectionInfo(snapshot, 'host', false).tls).toBe(tls !== undefined);
     expect(currentSpecOf(snapshot).tls).toBe(tls === undefined ? undefined : true);
-    expect(topologyCapabilities(snapshot).includes('certified')).toBe(tls !== undefined);
+    expect(topologyCapabilities(snapshot).includes('hasTls')).toBe(tls !== undefined);
   }
 });
 

@@ -272,7 +272,7 @@ describe('menus', () => {
         command && holds(when ?? '', keys) ? command.split('.')[1] : [],
       );
     };
-    const all = 'replicable shardable watchable unwatched';
+    const all = 'canAddReplica canAddShard canAddSentinel canAddSentinels';
     expect(offered('webview/context', all)).toEqual([
       'addShard',
       'addReplica',

@@ -126,9 +126,9 @@ describe('the views of a partition', () => {
       ...topologyCapabilities(snapshot),
       ...nodeCapabilities('replica', observed(1, replica(0)), snapshot),
     ];
-    expect(offered(pair)).toEqual(expect.arrayContaining(['stoppableAll', 'stoppable', 'switchable']));
+    expect(offered(pair)).toEqual(expect.arrayContaining(['stoppableAll', 'stoppable', 'canFailOver']));
     expect(offered(cut)).toEqual(expect.arrayContaining(['healable', 'killable', 'removable']));
-    expect(offered(cut).filter((word) => /^(stoppable|switchable|pausable)/.test(word))).toEqual([]);
+    expect(offered(cut).filter((word) => /^(stoppable|canFailOver|pausable)/.test(word))).toEqual([]);
   });
 
   test('say that healing has not finished only if no heal is running', () => {

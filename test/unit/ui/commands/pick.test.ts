@@ -55,7 +55,7 @@ test('a command from the palette offers the selected row first, where Enter take
   const first = async (row: string | undefined) => {
     setSelectedRowId(row);
     choices.push('alpha', 'alpha-n');
-    await pickTopology(context, [], text('Which?'), 'verifiable');
+    await pickTopology(context, [], text('Which?'), 'running');
     await pickNodes(context, [], text('Which?'), 'stoppable');
     return offered.splice(0).map((labels) => labels.slice(0, 2));
   };
@@ -75,16 +75,16 @@ test('a command from the palette offers the selected row first, where Enter take
 
 test('what the user picks on another engine comes with the context of that engine', async () => {
   choices.push('gamma', 'gamma-n1', 'alpha');
-  const { context: ofTopology } = await pickTopology(context, [], text('Which?'), 'verifiable');
+  const { context: ofTopology } = await pickTopology(context, [], text('Which?'), 'running');
   const { context: ofNode } = await pickNodes(context, [], text('Which?'), 'stoppable');
-  const { context: ofCurrent } = await pickTopology(context, [], text('Which?'), 'verifiable');
+  const { context: ofCurrent } = await pickTopology(context, [], text('Which?'), 'running');
   expect([ofTopology, ofNode, ofCurrent].map(({ monitor }) => monitor.store)).toEqual(
     ['other', 'other', 'current'].map((name) => engines.get(name)),
   );
 });
 
 test('a command on a topology can be invoked on one of its nodes', async () => {
-  const { topology } = await pickTopology(context, ['beta#n1'], text('Which?'), 'verifiable');
+  const { topology } = await pickTopology(context, ['beta#n1'], text('Which?'), 'running');
   expect(topology.name).toBe('beta');
 });
 
@@ -99,12 +99,12 @@ test('no selected node is left out silently because it is on another engine', as
 
 test('the only candidate is taken without asking, unless it would be stopped or another topology is selected', async () => {
   engines.get('current')?.setTopologies([{ ...replication('alpha'), state: 'creating' }]);
-  expect((await pickTopology(context, [], text('Which?'), 'verifiable')).topology.name).toBe('gamma');
+  expect((await pickTopology(context, [], text('Which?'), 'running')).topology.name).toBe('gamma');
   expect(offered).toEqual([]);
   choices.push('gamma', 'gamma');
   await pickTopology(context, [], text('Which?'), 'stoppableAll');
   setSelectedRowId('alpha');
-  await pickTopology(context, [], text('Which?'), 'verifiable');
+  await pickTopology(context, [], text('Which?'), 'running');
   expect(offered).toEqual([['gamma'], ['gamma']]);
 });
 
@@ -124,7 +124,7 @@ test('a command that gets no row from the tree asks, even if there is only one c
   engines.get('other')?.setTopologies([]);
   const noRow = [undefined, undefined];
   choices.push('alpha', 'alpha-n0', 'alpha-n0');
-  await pickTopology(context, noRow, text('Which?'), 'verifiable');
+  await pickTopology(context, noRow, text('Which?'), 'running');
   await pickNodes(context, noRow, text('Which?'), 'stoppable');
   await pickNodes(context, noRow, text('Which?'), 'logs');
   expect(offered.map((labels) => labels.at(-1))).toEqual(['alpha', 'alpha-n0', 'alpha-n0']);

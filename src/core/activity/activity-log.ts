@@ -21,21 +21,23 @@ import { withEffectTimes } from './effect-times';
 import { EventHistory } from './event-history';
 import {
   belongsToEventGroup,
-  belongsToFailover,
-  canMergeWithReport,
   type EventGroup,
   eventGroupToActivityEntry,
+  IN_PROGRESS_STATE,
+  isOperationGroup,
+} from './grouped-events';
+import type { IncidentPattern } from './incidents';
+import {
+  belongsToFailover,
+  canMergeWithReport,
   failoverAcceptsEvents,
   failoverToActivityEntry,
-  IN_PROGRESS_STATE,
   isAwaitedByOperation,
   isFailoverRequest,
   isNextOutage,
-  isOperationGroup,
   type TrackedFailover,
   withFailoverStep,
-} from './grouped-events';
-import type { IncidentPattern } from './incidents';
+} from './tracked-failover';
 
 /** Maximum number of entries, and how long they are kept. */
 export const MAX_ACTIVITY_ENTRIES = 2000;

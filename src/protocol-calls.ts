@@ -112,7 +112,7 @@ export type PageCommandCall = z.infer<typeof commandCallSchema>;
 const queryCallSchema = z.discriminatedUnion('name', [
   /** Per-slot statistics from the servers, answered with a `SlotStats` (core/model/slots/slot-stats.ts). */
   z.object({ name: z.literal('slotStats') }),
-  /** The details that polling does not read about a node, answered with `NodeDetails`. */
+  /** The details that polling does not read about a node. */
   z.object({ name: z.literal('nodeDetails'), node: nodeIdSchema }),
   /** The cost of these moves, answered with a `MigrationEstimate` (core/model/slots/migration-progress.ts). */
   z.object({ name: z.literal('estimateMigration'), moves: slotMovesSchema }),

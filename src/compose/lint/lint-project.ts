@@ -60,7 +60,7 @@ export class ProjectLint {
 
   /**
    * Starts no process.
-   * @throws Failure if a file cannot be read; UnreadableFile if that is due to a position in the file
+   * @throws Failure if a file cannot be read; UnreadableFileFailure if that is due to a position in the file
    */
   constructor(
     readonly choice: ComposeProjectChoice,

@@ -55,7 +55,7 @@ export interface LintSettings {
 /**
  * Compose rejects a YAML file that is not valid UTF-8 or UTF-16, even if only a comment is affected. Only the linter
  * refuses such a file, because the servers of a running project can still be diagnosed with it.
- * @throws UnreadableFile
+ * @throws UnreadableFileFailure
  */
 function refuseOtherEncodings({ projects, fileSystem: machine, contentOf }: ComposeSetup): void {
   for (const file of projects.flatMap(({ composeFiles }) => composeFiles)) {
@@ -71,7 +71,7 @@ function refuseOtherEncodings({ projects, fileSystem: machine, contentOf }: Comp
   }
 }
 
-/** Without a server to judge, no problem could say that Compose rejects the project. @throws UnreadableFile */
+/** Without a server to judge, no problem could say that Compose rejects the project. @throws UnreadableFileFailure */
 function refuseInvisibleCharacters(setup: ComposeSetup): void {
   const [strayChar] = strayCharsRejectedByCompose(setup);
   if (strayChar)

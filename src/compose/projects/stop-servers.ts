@@ -23,7 +23,7 @@ export interface RunningProjectServer extends NodeInTopology {
 /**
  * The servers that take writes which the next `up` may delete, and the others at stake that could replace them, which
  * would then take such writes.
- * @throws Failure, NoRoute, NoReply
+ * @throws Failure, NoRouteError, NoReplyError
  */
 export async function selectServersToStop(
   monitor: ServerAndContainerAccess,

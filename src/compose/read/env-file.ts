@@ -29,7 +29,7 @@ export interface EnvFile {
 /**
  * Adds the variables of an env file to those of the files before it.
  * @param scope has the variables that the file may refer to, which come before those of any env file
- * @throws UnreadableFile
+ * @throws UnreadableFileFailure
  */
 export function readEnvFile(
   { path, content, isRaw }: EnvFile,

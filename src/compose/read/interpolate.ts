@@ -28,7 +28,7 @@ export const hasUnknownPart = (value: string | undefined): boolean => value?.inc
 
 /**
  * A variable that is required but not set is no error: the user's shell may define it.
- * @throws UnreadableFile
+ * @throws UnreadableFileFailure
  */
 export function interpolateVariables(source: TracedText, scope: InterpolationScope, depth = 0): TracedText {
   const { lookUpVariable: lookUp, readBudget: budget, isUnsetUnknown } = scope;

@@ -74,7 +74,7 @@ export class ProjectReadBudget {
     return this.#spentChars > MAX_EXPANDED_CHARS;
   }
 
-  /** @throws UnreadableFile once the project has become too large */
+  /** @throws UnreadableFileFailure once the project has become too large */
   spend(size: number, span: SourceSpan): void {
     this.#spentChars += size;
     if (this.isExhausted) this.throwUnreadable(describeExpansionLimit(span.file), span);

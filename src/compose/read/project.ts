@@ -19,7 +19,7 @@ import {
 } from './values';
 import { yamlEntriesOf, yamlNodeAt } from './yaml-tree';
 
-/** @throws Failure if one of its files cannot be read; UnreadableFile if that is due to a place in it */
+/** @throws Failure if one of its files cannot be read; UnreadableFileFailure if that is due to a place in it */
 export function readComposeProject(labels: ComposeProjectLabels, machine: ComposeFileSystem): ComposeProject {
   const loader = new ProjectLoader(labels, machine);
   const model = loader.load();

@@ -111,7 +111,7 @@ export function listItemsOf(value: ComposeValue | undefined): readonly ComposeVa
     .map((item) => childValue(item, value.scope));
 }
 
-/** A scalar with its variables replaced. @throws UnreadableFile */
+/** A scalar with its variables replaced. @throws UnreadableFileFailure */
 export function interpolatedCharsOf(value: ComposeValue | undefined): TracedText | undefined {
   if (value?.node.kind !== 'scalar' || value.node.isNull) return undefined;
   const { node, scope } = value;
@@ -121,7 +121,7 @@ export function interpolatedCharsOf(value: ComposeValue | undefined): TracedText
   return [...normalized].map((char) => ({ char, spans }));
 }
 
-/** @throws UnreadableFile */
+/** @throws UnreadableFileFailure */
 export function interpolatedStringOf(value: ComposeValue | undefined): string | undefined {
   if (value?.node.kind !== 'scalar' || value.node.isNull) return undefined;
   return value.node.text.includes('$')

@@ -97,7 +97,7 @@ const PARSE_ERROR_REASONS: Partial<Record<ErrorCode, string>> = {
   TAB_AS_INDENT: 'tabs cannot indent',
 };
 
-/** The maps at the top of a file's documents. @throws UnreadableFile if it is not YAML, or exceeds a limit */
+/** The maps at the top of a file's documents. @throws UnreadableFileFailure if it is not YAML, or exceeds a limit */
 export const readYaml = memoizeByFileContent((file, rawContent): readonly YamlMap[] => {
   // The parser does not take a lone carriage return for a line break, as Compose does.
   const content = rawContent.replace(/\r(?!\n)/g, '\n');

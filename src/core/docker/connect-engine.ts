@@ -50,7 +50,7 @@ export function pingEngine(engine: Engine, signal?: AbortSignal): Promise<Engine
       throw new WindowsContainersFailure(engine.name);
     const isDocker =
       !engine.endpoint.swarmCandidates && response.Components?.some(({ Name }) => Name === 'docker-init');
-    engine.dockerVersion = (isDocker && Number.parseFloat(response.Version)) || undefined;
+    engine.standaloneDockerVersion = (isDocker && Number.parseFloat(response.Version)) || undefined;
     return { version: response.Version, apiVersion: response.ApiVersion, os: response.Os };
   };
   // A local engine that is not running refuses the connection at once, so only one that has accepted it is waited for.

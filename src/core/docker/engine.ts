@@ -138,7 +138,7 @@ export class Engine {
    * The Docker version, such as 28.5, once the engine has shown itself to be a single Docker. Other engines only
    * imitate parts of its API.
    */
-  dockerVersion: number | undefined;
+  standaloneDockerVersion: number | undefined;
 
   constructor(
     readonly endpoint: EngineEndpoint,

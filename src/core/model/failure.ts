@@ -183,6 +183,12 @@ export function requireTopologyExists<T>(result: T | undefined): T {
   return result;
 }
 
+/** For a value that is always there, although its type does not say so. */
+export function requireDefined<T>(value: T | undefined): T {
+  if (value === undefined) throw new Error('a value that must be there is undefined');
+  return value;
+}
+
 /** What failed and why, to be quoted in another text. */
 export const describeWithCause = ({ what, why }: Pick<Failure, 'what' | 'why'>): Text =>
   why ? text('{0}: {1}', what, why) : what;

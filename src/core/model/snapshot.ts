@@ -448,7 +448,7 @@ export interface TopologySnapshot {
   readonly multiServerAddresses?: readonly string[];
   /** Watched by address: the addresses that the user named and that do not respond, although no member is missing. */
   readonly unresponsiveAddresses?: readonly string[];
-  /** Discovered: the addresses that lead to the engine's machine. Read them with `placeOf`. */
+  /** Discovered: the addresses that lead to the engine's machine. Read them with `classifyAddress`. */
   readonly engineHostAddresses?: readonly string[];
   /** Never set once the user has said which servers belong to the topology. */
   readonly groupingUncertainty?: GroupingUncertainty | undefined;

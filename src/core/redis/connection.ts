@@ -84,13 +84,13 @@ export class NodeConnection {
     return hasServerOnlyCertificate((await this.#getOrOpenClient(timeLimits.reply)).stream);
   }
 
-  /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
+  /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRouteError, NoReplyError, ServerError */
   async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<RedisReply> {
     const [reply] = await this.runAllOrThrow([args], timeoutMs);
     return reply ?? null;
   }
 
-  /** Sends several commands in one pipeline. @throws NoRoute, NoReply, and the first ServerError */
+  /** Sends several commands in one pipeline. @throws NoRouteError, NoReplyError, and the first ServerError */
   async runAllOrThrow(
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.reply,
@@ -103,7 +103,7 @@ export class NodeConnection {
 
   /**
    * Sends several commands in one pipeline. A command that the server refuses yields a ServerError in its place.
-   * @throws NoRoute, NoReply
+   * @throws NoRouteError, NoReplyError
    */
   async runAllSettled(
     commands: readonly (readonly string[])[],
@@ -128,7 +128,7 @@ export class NodeConnection {
 
   /**
    * Like {@link runAllSettled}, but with bytes in both directions, for keys that may not be valid text.
-   * @throws NoRoute, NoReply
+   * @throws NoRouteError, NoReplyError
    */
   runAllSettledAsBytes(
     commands: readonly RedisCommand[],
@@ -142,7 +142,7 @@ export class NodeConnection {
    * turns with each other, but no other command may be under way on this connection.
    * @param count the number of commands, each of which must have a reply of one line
    * @returns the error replies
-   * @throws NoRoute, NoReply
+   * @throws NoRouteError, NoReplyError
    */
   pipeEncodedCommands(commands: CommandChunks, count: number, timeoutMs: number): Promise<ServerError[]> {
     return this.#pipeQueue(async () => {

@@ -204,7 +204,7 @@ export function toFailedRoute(route: RouteName, error: unknown): FailedRoute {
   return { route, why, failureKind: outcome };
 }
 
-/** Opens a stream over the first route that leads to the server, without sending anything. @throws NoRoute */
+/** Opens a stream over the first route that leads to the server, without sending anything. @throws NoRouteError */
 export async function dialServer(target: ServerTarget): Promise<Duplex> {
   const failedRoutes: FailedRoute[] = [];
   for (const route of [...directRoutesTo(target).filter((r) => r.isVerified), 'tunnel'] as const) {

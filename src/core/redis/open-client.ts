@@ -46,7 +46,7 @@ class RouteFailedError extends Error {
  * Opens a client over the first route that leads to the server. A direct route is used only once it is proven to lead
  * to this server and no other; until then, the tunnel is used.
  * @param timeoutMs how long each reply may take, ms; over the tunnel at least `timeLimits.handshake`
- * @throws NoRoute, NoReply, NotRedis, ServerError; Failure if the login or the certificates for TLS are not available
+ * @throws NoRouteError, NoReplyError, NotRedisError, ServerError; Failure if the login or the certificates for TLS are not available
  */
 export async function openRedisClient(target: ServerTarget, timeoutMs: number): Promise<RedisClient> {
   const { verifiedRoutes: routeProofs } = target;
@@ -206,7 +206,7 @@ async function openRouteWithTlsIfUsed(
 
 /**
  * Opens a client over one route.
- * @throws RouteFailed if another route may work; otherwise NoReply, NotRedis, ServerError, Failure
+ * @throws RouteFailedError if another route may work; otherwise NoReplyError, NotRedisError, ServerError, Failure
  */
 async function connectOverRoute(
   attempt: ConnectAttempt,

@@ -10,7 +10,7 @@ const [LINE_FEED, MINUS] = Buffer.from('\n-');
  * @param commands in chunks, each of which is requested when the one before has been written
  * @param count the number of commands, each of which must have a reply of one line
  * @returns the error replies
- * @throws ConnectionLost; what `commands` throws. The stream may then end within a command, and cannot be used again
+ * @throws ConnectionLostError; what `commands` throws. The stream may then end within a command, and cannot be used again
  */
 export function pipeCommands(stream: Duplex, commands: CommandChunks, count: number): Promise<ServerError[]> {
   return new Promise((resolve, reject) => {

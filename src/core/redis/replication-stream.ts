@@ -70,7 +70,7 @@ export class ReplicationStreamParser extends RespTokenizer {
 export class BacklogReader {
   private constructor(private readonly client: RedisClient) {}
 
-  /** @throws NoRoute, NoReply, ServerError */
+  /** @throws NoRouteError, NoReplyError, ServerError */
   static async open(target: ServerTarget): Promise<BacklogReader> {
     const reader = new BacklogReader(await openRedisClient(target, timeLimits.slowReply));
     try {
@@ -85,7 +85,7 @@ export class BacklogReader {
   /**
    * Reads INFO ALL, during a pause in which no write can push anything out of the backlog.
    * @param pauseMs for how long to pause writes first; 0 for no pause
-   * @throws NoReply, ServerError
+   * @throws NoReplyError, ServerError
    */
   async readInfo(pauseMs: number): Promise<InfoFields> {
     // The pause is left to lapse, because CLIENT UNPAUSE would also end that of a heal.
@@ -95,7 +95,7 @@ export class BacklogReader {
 
   /**
    * The caller has seen that the backlog reaches back this far. Otherwise, the server would start a full synchronization.
-   * @throws NoReply, ServerError, ProtocolError
+   * @throws NoReplyError, ServerError, ProtocolError
    */
   read(
     replicationId: string,

@@ -48,7 +48,7 @@ export class NotRedisError extends Error {
 export const isIoredisReplyError = (error: unknown): error is Error =>
   error instanceof Error && error.name === 'ReplyError';
 
-/** Resolves with the reply, or rejects if there is none in time. @throws NoReply */
+/** Resolves with the reply, or rejects if there is none in time. @throws NoReplyError */
 export function withReplyTimeout<T>(timeoutMs: number, reply: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const giveUp = () => reject(new NoReplyError(`no reply within ${timeoutMs} ms`));

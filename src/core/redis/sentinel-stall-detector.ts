@@ -42,7 +42,7 @@ export class SentinelStallDetector {
   /**
    * Runs a query, and gives up early if lookups explain the silence.
    * @param query must only read, since it goes on afterwards
-   * @throws NoReply; what `query` throws
+   * @throws NoReplyError; what `query` throws
    */
   async runUnlessStalled<T>(query: () => Promise<T>): Promise<T> {
     if (!this.#isWaitingForDns) return query();

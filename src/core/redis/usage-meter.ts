@@ -68,7 +68,7 @@ export class ClientUsageMeter {
 
   constructor(readonly runId: string) {}
 
-  /** The server's facts with only the programs' share. Usually asks nothing. @throws NoRoute, NoReply */
+  /** The server's facts with only the programs' share. Usually asks nothing. @throws NoRouteError, NoReplyError */
   async measure(poll: PollReplies, send: SendCommands): Promise<ServerFacts> {
     const { at, info, server, commandStatsReply } = poll;
     const acceptedConnections = Number(info.get('total_connections_received') ?? 0);

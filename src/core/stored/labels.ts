@@ -75,7 +75,7 @@ export const LABEL = {
   /** On the container held during a drill: the drill, as JSON. If it has exited, the drill's window is gone. */
   drill: `${PREFIX}drill`,
   /** On the container that pins the lease of a run (run-lease.ts): the id of its topology. */
-  temporary: `${PREFIX}temporary`,
+  pinnedTopology: `${PREFIX}temporary`,
   /** On the nodes that were created for a run, and on the volume that marks them as temporary (temporary-marks.ts). */
   run: `${PREFIX}run`,
   /** On a short-lived container that runs a probe: the subject of the probe. */
@@ -174,7 +174,7 @@ export const hasTopologyLabLabels = (labels: Readonly<Record<string, string>>): 
   Object.keys(labels).some(isTopologyLabLabel);
 
 /** The labels that mark helper containers. We never write the same value twice. */
-const HELPER_LABELS: readonly string[] = [LABEL.held, LABEL.drill, LABEL.temporary];
+const HELPER_LABELS: readonly string[] = [LABEL.held, LABEL.drill, LABEL.pinnedTopology];
 
 /**
  * A container's labels without those of this extension that it inherited from its image. Anyone can build an image with

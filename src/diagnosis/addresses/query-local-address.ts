@@ -14,7 +14,7 @@ const isPortForwardTarget = ({ host }: ServerAddress): boolean => host === '127.
  * if CLIENT is forbidden, only its port can be compared.
  * @param isLinkedReplica whether it is a replica that is connected to its master. That link shows its address even
  * through a port forward
- * @throws NoRoute, NoReply
+ * @throws NoRouteError, NoReplyError
  */
 export async function queryServerLocalAddress(
   connection: NodeConnection,

@@ -25,7 +25,7 @@ import type { EvidenceGatheringContext } from './evidence-round';
 
 /**
  * Counts a cluster node's keys in unowned or open slots, and tries its addresses.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function readClusterEvidence(
   node: NodeSnapshot,

@@ -18,7 +18,7 @@ import type { EvidenceGatheringContext } from './evidence-round';
 /** The period over which counters are compared. */
 const COUNTER_WINDOW_DURATION_MS = 60_000;
 
-/** Queries a master or replica, with or without cluster mode. @throws NoRoute, NoReply, ServerError */
+/** Queries a master or replica, with or without cluster mode. @throws NoRouteError, NoReplyError, ServerError */
 export async function readDataNodeEvidence(
   node: NodeSnapshot,
   previous: DataNodeEvidence | undefined,

@@ -83,7 +83,7 @@ export function findServersSharingData(
   );
 }
 
-/** Where a server of another topology keeps its data. @throws Failure, NoRoute, NoReply, ServerError */
+/** Where a server of another topology keeps its data. @throws Failure, NoRouteError, NoReplyError, ServerError */
 export async function readOtherServerDataFiles(
   engine: Engine,
   node: NodeSnapshot,

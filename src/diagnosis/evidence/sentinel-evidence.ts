@@ -18,7 +18,7 @@ interface QueriedSentinel {
   readonly configFile: string;
 }
 
-/** Queries a sentinel, unless a name lookup has stalled it. @throws NoRoute, NoReply, ServerError */
+/** Queries a sentinel, unless a name lookup has stalled it. @throws NoRouteError, NoReplyError, ServerError */
 export async function readSentinelEvidence(
   node: NodeSnapshot,
   round: EvidenceGatheringContext,

@@ -107,7 +107,7 @@ const isListedAsReplica = (node: NodeSnapshot, topology: TopologySnapshot): bool
     replication.replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
   );
 
-/** Refuses a repair if a node whose state matters to it cannot be queried. @throws NoRoute, NoReply */
+/** Refuses a repair if a node whose state matters to it cannot be queried. @throws NoRouteError, NoReplyError */
 async function refuseIfNodesUnqueried(
   monitor: RedisServerAccess,
   topology: TopologySnapshot,

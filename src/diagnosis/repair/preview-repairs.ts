@@ -50,7 +50,7 @@ export interface FindingRepairPlan {
   readonly strategies: readonly RepairStrategy[];
   /**
    * The edits for the user's own files or commands, as far as the containers show them. See {@link
-   * editsForUnreadNodes}.
+   * editsForUnreadableFiles}.
    */
   readonly permanentEdits: readonly PermanentConfigEdit[];
 }

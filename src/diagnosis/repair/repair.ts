@@ -3,6 +3,7 @@ import {
   catchFailure,
   describeWithCause,
   Failure,
+  requireDefined,
   requireTopologyExists,
   withoutNothingChanged,
 } from '../../core/model/failure';
@@ -406,10 +407,7 @@ async function planAgain(
   group: readonly FindingRepairPlan[],
   strategy: RepairStrategyChoice,
 ): Promise<FindingRepairPlan[]> {
-  const { topology, findings } = await examineForRepair(
-    app,
-    requireTopologyExists(group[0]).examinedTopology.id,
-  );
+  const { topology, findings } = await examineForRepair(app, requireDefined(group[0]).examinedTopology.id);
   const plans: FindingRepairPlan[] = [];
   for (const { finding, plan } of group) {
     const stillPresent = findCurrentFinding(findingsRepairedByDefault(findings), finding.id);

@@ -304,7 +304,7 @@ const PREVIEW_COMMANDS: Readonly<Record<string, (key: Buffer) => (string | Buffe
   stream: (key) => ['XRANGE', key, '-', '+', 'COUNT', '3'],
 };
 
-/** A short, readable form of a value, on a node that owns or imports its slot. @throws NoRoute, NoReply */
+/** A short, readable form of a value, on a node that owns or imports its slot. @throws NoRouteError, NoReplyError */
 async function readValuePreview(node: MigrationNode, database: number, key: Buffer): Promise<string> {
   const run = (...command: RedisCommand) => runInDatabase(node, database, ['ASKING'], command);
   const type = String(await run('TYPE', key));

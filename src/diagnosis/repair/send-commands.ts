@@ -168,7 +168,7 @@ export function fillInLogin(command: RedisCommand, logins: InternalLogins): Redi
  * this is still true. As a replica of nobody, it rejects writes for as long as it takes; a pause could expire between
  * the check and the step. A master whose data the user has given up is left to the step.
  * @param checkedTopology the topology in which the step was found to be safe
- * @throws Failure if a client has written to it, after making it a master again; NoRoute, NoReply
+ * @throws Failure if a client has written to it, after making it a master again; NoRouteError, NoReplyError
  */
 async function stopWritesBeforeDemotion(
   connection: NodeConnection,

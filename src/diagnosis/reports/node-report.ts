@@ -190,7 +190,7 @@ async function toReadResult<T>(query: Promise<T>): Promise<ReadResult<T>> {
   }
 }
 
-/** @throws NoRoute, NoReply, ServerError */
+/** @throws NoRouteError, NoReplyError, ServerError */
 async function queryDataNode(connection: NodeConnection): Promise<QueriedServerDetails> {
   const [info, config, nodes, clusterInfo] = await connection.runAllSettled([
     ['INFO', 'everything'],
@@ -206,7 +206,7 @@ async function queryDataNode(connection: NodeConnection): Promise<QueriedServerD
   return { kind: 'data', info: parseInfo(String(info)), config: flatReplyToMap(config), cluster };
 }
 
-/** @throws NoRoute, NoReply, ServerError */
+/** @throws NoRouteError, NoReplyError, ServerError */
 async function querySentinel(connection: NodeConnection): Promise<QueriedServerDetails> {
   const [info, myId, masters] = await connection.runAllSettled([
     ['INFO'],

@@ -29,7 +29,7 @@ export class ConnectionInputNeededFailure extends Failure {
 /**
  * Finds the topology of the servers that the user named.
  * @returns its survey, to be watched by the monitor or disposed of
- * @throws AccessInputNeeded, Failure if none of the servers can be queried; Cancelled
+ * @throws ConnectionInputNeededFailure, Failure if none of the servers can be queried; Cancelled
  */
 export async function surveyServersByAddress(
   { monitor, operation }: OperationScope<AddressMonitor>,

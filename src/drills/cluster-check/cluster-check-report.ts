@@ -4,7 +4,7 @@ import {
   type ReportPart,
   type ReportSection,
 } from '../../core/document';
-import { requireTopologyExists } from '../../core/model/failure';
+import { requireDefined } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { quotePowerShellString, quoteShellArg } from '../../core/model/quoting';
 import { joinTexts, type Text, text } from '../../core/model/text';
@@ -54,7 +54,7 @@ export function clusterCheckSummary(check: RecordedClusterCheck): Text {
     ...findingsSummary(check),
     refused.length > 0 && text('The server refused some commands, which were not checked.'),
   ].filter((sentence) => sentence !== false);
-  return requireTopologyExists(joinTexts(sentences, ' '));
+  return requireDefined(joinTexts(sentences, ' '));
 }
 
 function findingsSummary(check: RecordedClusterCheck): Text[] {

@@ -4,6 +4,7 @@ import {
   Cancelled,
   causeOptionsOf,
   Failure,
+  requireDefined,
   requireTopologyExists,
   throwIfCancelled,
 } from '../../core/model/failure';
@@ -88,10 +89,7 @@ export async function startClusterCheck(
         .map(startRecorder),
     );
     if (program) {
-      traffic = new ForwardedTraffic(
-        requireTopologyExists([...recorders.values()][0]).keyPositions,
-        reportIncident,
-      );
+      traffic = new ForwardedTraffic(requireDefined([...recorders.values()][0]).keyPositions, reportIncident);
       forwarder = await openCheckForwarder(app, id, program, traffic, signal);
     }
     throwIfCancelled(signal);

@@ -50,7 +50,7 @@ export class MonitorRecorder {
       .finally(() => this.close());
   }
 
-  /** Resolves once the server is being recorded. @throws NoRoute, NoReply, ServerError */
+  /** Resolves once the server is being recorded. @throws NoRouteError, NoReplyError, ServerError */
   static async open(
     target: ServerTarget,
     reportIncident: (incident: ClusterIncident) => void,

@@ -273,7 +273,7 @@ export class DrillClientConnections {
     private readonly mayTunnelThroughContainers: boolean,
   ) {}
 
-  /** @throws Failure when the node is gone; NoRoute, NoReply, ServerError */
+  /** @throws Failure when the node is gone; NoRouteError, NoReplyError, ServerError */
   run({ id, name }: NodeSnapshot, args: readonly string[], timeoutMs: number): Promise<RedisReply> {
     return this.connectionTo(id, name).run(args, timeoutMs);
   }
@@ -346,7 +346,7 @@ export async function verifyAndDeleteWrites(
 
 /**
  * Deletes the keys of a client that is gone, batch by batch from the first one, until a batch finds none.
- * @throws NoRoute, NoReply, ServerError; AggregateError when no node reports who is master
+ * @throws NoRouteError, NoReplyError, ServerError; AggregateError when no node reports who is master
  */
 export async function removeDrillKeys(
   topology: TopologySnapshot,

@@ -1,4 +1,4 @@
-// Runs the steps of a fault, which its `FaultKind` describes.
+// Runs the steps of a fault, which its `FaultDefinition` describes.
 
 import { readProcessLimit } from '../../core/docker/containers/containers';
 import { readAttachedNetworks } from '../../core/docker/networks/networks';
@@ -97,7 +97,7 @@ export async function beginFault(
  * Waits for a moment while a fault lasts, and does what keeps it going.
  * @param previousLastedMs how long the fault had lasted at the previous call; 0 at first
  * @param lastedMs how long it has lasted now
- * @throws Failure, LockLostFailure, NoRoute, NoReply, ServerError
+ * @throws Failure, LockLostFailure, NoRouteError, NoReplyError, ServerError
  */
 export function continueFault(
   scope: OperationScope<NodeProvisioner>,

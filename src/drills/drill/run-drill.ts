@@ -309,7 +309,7 @@ async function breakNode(context: DrillContext) {
   };
 }
 
-/** Ends the fault, and gives the node its settings back. @throws StillBrokenFailure */
+/** Ends the fault, and gives the node its settings back. @throws FaultNotUndoneFailure */
 async function restoreNode({ monitor, record, notedChanges, plan, scope }: DrillContext): Promise<{
   readonly remarks: readonly Text[];
   readonly undoResults: NodeUndoResult[];

@@ -49,7 +49,7 @@ export async function startBlockingScript(
   await Promise.race([scriptPromise, sleep(REFUSAL_TIMEOUT_MS)]);
 }
 
-/** @throws NoRoute, NoReply, ServerError */
+/** @throws NoRouteError, NoReplyError, ServerError */
 export async function killBlockingScript(monitor: RedisServerAccess, nodeId: string): Promise<void> {
   const connection = await monitor.connectionTo(nodeId);
   await connection.run(['SCRIPT', 'KILL'], SCRIPT_KILL_TIMEOUT_MS).catch((error: unknown) => {
@@ -58,7 +58,7 @@ export async function killBlockingScript(monitor: RedisServerAccess, nodeId: str
   });
 }
 
-/** Runs a short script to its end. @throws NoRoute, NoReply, ServerError */
+/** Runs a short script to its end. @throws NoRouteError, NoReplyError, ServerError */
 export async function runBlockingScript(
   monitor: RedisServerAccess,
   victim: NamedNode,

@@ -31,7 +31,7 @@ import type { VictimControl } from './fault-kind';
 import { killBlockingScript, runBlockingScript, startBlockingScript } from './scripts';
 
 /**
- * Controls the node of a drill's record. The methods throw Failure, NoRoute, NoReply and ServerError.
+ * Controls the node of a drill's record. The methods throw Failure, NoRouteError, NoReplyError and ServerError.
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
 export function createVictimControl(

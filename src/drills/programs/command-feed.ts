@@ -33,7 +33,7 @@ export class MonitorCommandFeed {
 
   private constructor(private readonly stream: Duplex) {}
 
-  /** @throws NoRoute, NoReply; ServerError if the user may not use MONITOR */
+  /** @throws NoRouteError, NoReplyError; ServerError if the user may not use MONITOR */
   static async open(target: ServerTarget, listener: CommandFeedListener): Promise<MonitorCommandFeed> {
     const { redis, stream } = await openRedisClient(target, timeLimits.reply);
     try {

@@ -58,7 +58,7 @@ const wasStoppedByDrill = (program: ConnectedProgram, entry: ActivityEntry): boo
       mayBeSameProgram({ ...drilledProgram, host: program.host, user: program.user }, program),
   );
 
-/** @throws Failure, NoRoute, NoReply, ServerError */
+/** @throws Failure, NoRouteError, NoReplyError, ServerError */
 async function listProgramClients(
   monitor: Pick<RedisServerAccess, 'connectionTo'>,
   id: string,

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
 import { clientEnvironmentOf, NAT_MAP_VARIABLE } from '../../core/model/client-environment';
 import { type Address, type ConnectionInfo, natMapOf } from '../../core/model/connection-info';
-import { errorMessage, Failure, requireTopologyExists, warnOnError } from '../../core/model/failure';
+import { errorMessage, Failure, requireDefined, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -59,7 +59,7 @@ export async function openNodeForwarders(
   });
   const toForwarderAddress = ({ port }: Address): Address => ({
     host: FORWARDER_HOST,
-    port: requireTopologyExists(forwarders.portFor(port)),
+    port: requireDefined(forwarders.portFor(port)),
   });
   // Replies need no map, but a program may still look up an address that it has from elsewhere.
   const toForwardedNatMap = (natMap: ConnectionInfo['natMap']): ConnectionInfo['natMap'] =>

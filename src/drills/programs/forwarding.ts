@@ -21,7 +21,7 @@ import type { KeyLocation, KeyTypeAndTtl } from './locks/watched-lock';
 /** How often the monitor's latest snapshot is checked for another master. */
 export const MASTER_CHECK_INTERVAL_MS = 100;
 
-/** Asks a master which commands write, and which wait for data. @throws NoRoute, NoReply, ServerError */
+/** Asks a master which commands write, and which wait for data. @throws NoRouteError, NoReplyError, ServerError */
 export async function openTrafficLog(
   monitor: RedisServerAccess,
   { id, name }: NodeSnapshot,

@@ -69,7 +69,7 @@ const SAMPLE_COMMANDS = [
 /**
  * Asks a node about its clients.
  * @returns the answer, and how long the server usually takes to list its clients, by its own account
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 async function sampleNode(
   connection: NodeConnection,

@@ -136,7 +136,7 @@ class MonitoredWriteCounter extends DroppedWriteCounter {
     this.#replacedAt = replacedAt;
   }
 
-  /** @throws NoRoute, NoReply, ServerError */
+  /** @throws NoRouteError, NoReplyError, ServerError */
   async open(target: ServerTarget): Promise<void> {
     this.#feed = await MonitorCommandFeed.open(target, {
       onCommand: (command, rawCommand) => {

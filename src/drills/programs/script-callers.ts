@@ -32,7 +32,7 @@ export class MissingScriptDetector {
   /**
    * @param noScriptCount how often the node has answered NOSCRIPT so far
    * @returns the addresses of the connections; undefined if the node does not show its commands
-   * @throws NoRoute, NoReply
+   * @throws NoRouteError, NoReplyError
    */
   async findCallersOfMissingScripts(
     noScriptCount: number,

@@ -121,7 +121,7 @@ export class ConsoleConnection {
 
   /**
    * Sends a command, and passes on its replies until `onReply` returns true. The connection is closed afterwards.
-   * @throws ConnectionLost, NotRedis, Cancelled
+   * @throws ConnectionLostError, NotRedisError, Cancelled
    */
   async sendAndStreamReplies(
     command: readonly Uint8Array[],
@@ -139,7 +139,7 @@ export class ConsoleConnection {
 
   /**
    * Sends a command exactly once. Canceling closes the connection, which ends a blocking command on the server.
-   * @throws ConnectionLost, NotRedis, Cancelled
+   * @throws ConnectionLostError, NotRedisError, Cancelled
    */
   async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ParsedReply> {
     throwIfCancelled(signal);

@@ -28,7 +28,7 @@ export class TruncatingReplyReader extends RespTokenizer {
   #valuesLeft: number = REPLY_LIMITS.values;
   #isTruncated = false;
 
-  /** @returns the reply once it is complete @throws NotRedis */
+  /** @returns the reply once it is complete @throws NotRedisError */
   read(chunk: Buffer): ParsedReply | undefined {
     try {
       this.push(chunk);

@@ -43,7 +43,7 @@ export class ConsoleStream {
   /**
    * Resolves with the entry once the server has accepted the command, or else with its refusal.
    * @param stopController ends the stream, and is aborted when it ends
-   * @throws ConnectionLost, NotRedis, Cancelled before the first reply
+   * @throws ConnectionLostError, NotRedisError, Cancelled before the first reply
    */
   start(stopController: AbortController): Promise<ConsoleEntry | ParsedReply> {
     const { connection, command } = this.source;

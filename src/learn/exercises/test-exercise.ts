@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { describeWithCause, Failure, requireTopologyExists } from '../../core/model/failure';
+import { describeWithCause, Failure, requireDefined, requireTopologyExists } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -62,7 +62,7 @@ async function testStep(
   index: number,
   operation: OperationContext,
 ): Promise<Text | undefined> {
-  const { question, actions, check = [], solution } = requireTopologyExists(plan.steps[index]);
+  const { question, actions, check = [], solution } = requireDefined(plan.steps[index]);
   const checks = check.flatMap((one) => ('builtIn' in one ? [] : one));
   if (checks.length > 0 && !actions && !solution)
     return text('It has a check, but neither actions nor a solution that could make it pass.');

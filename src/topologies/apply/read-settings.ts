@@ -33,7 +33,7 @@ import type { RunningSettings } from './plan-apply';
 import { withoutNodesPendingRemoval } from './plan-size';
 import { configLinesForDirectives, type WantedSetting } from './settings';
 
-/** @throws NoRoute, NoReply, ServerError */
+/** @throws NoRouteError, NoReplyError, ServerError */
 export const readSentinelMasterOptions = async (
   connection: NodeConnection,
   masterName: string,

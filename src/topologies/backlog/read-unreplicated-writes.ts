@@ -127,7 +127,7 @@ async function readBacklog(
   };
 }
 
-/** @throws NoReply if even the longest pause may lapse before the backlog is asked for */
+/** @throws NoReplyError if even the longest pause may lapse before the backlog is asked for */
 async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]): Promise<InfoFields> {
   for (const pauseMs of pausesMs) {
     const sentAt = performance.now();

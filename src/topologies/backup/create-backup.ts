@@ -20,7 +20,7 @@ import {
   causeOptionsOf,
   errorMessage,
   Failure,
-  requireTopologyExists,
+  requireDefined,
   throwIfCancelled,
   warnOnError,
 } from '../../core/model/failure';
@@ -243,15 +243,15 @@ async function copyDumpFiles(
     operation.reportStep(text('Waiting for the snapshots to be written'));
     const writeTimes = savingMasters.map((savingMaster) => waitForBgsave(savingMaster, signal));
     const copyShard = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
-      const writtenAt = await requireTopologyExists(writeTimes[i]);
-      const file = requireTopologyExists(files[i]);
+      const writtenAt = await requireDefined(writeTimes[i]);
+      const file = requireDefined(files[i]);
       const sourceContainerId = requireContainer(master).id;
       const path = `${file.folder}/${file.file}`;
       const bytes = await readFileSize(engine, sourceContainerId, path, signal);
       operation.reportStep(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
       const destination = { container: helperId, folder: `${BACKUP_MOUNT_DIR}/${backupShardFolder(i)}` };
       await copyBetweenContainers(engine, { container: sourceContainerId, path }, destination, signal);
-      await assertNoNewerRdbSave(requireTopologyExists(savingMasters[i]), writtenAt);
+      await assertNoNewerRdbSave(requireDefined(savingMasters[i]), writtenAt);
       // A server's own name for the file may have characters that a backup's record does not allow.
       if (file.file !== DUMP_FILE)
         await execInContainer(engine, helperId, [

@@ -25,7 +25,7 @@ import type { RestoreOutcome } from './restore-backup';
 
 /**
  * @returns undefined if the data has to be imported instead; nothing was changed then
- * @throws CreationRestartNeededFailure if the servers failed at it, which may have ended them. An import names the cause, or gets around it,
+ * @throws RecreateTopologyFailure if the servers failed at it, which may have ended them. An import names the cause, or gets around it,
  *   as with expired keys in a database that the master lacks; Failure, Cancelled
  */
 export async function tryLoadSeedDirectly(

@@ -219,7 +219,7 @@ const LINE_BREAK = Buffer.from('\n');
 
 /**
  * The lines of all keys in one buffer, which V8 need not copy in each garbage collection while we wait for another server.
- * @throws Failure if the server rejects the script; Cancelled, NoRoute, NoReply
+ * @throws Failure if the server rejects the script; Cancelled, NoRouteError, NoReplyError
  */
 export async function readDigestBuffer(
   server: ConnectedServer,

@@ -158,7 +158,7 @@ interface RemonitorCommands {
 /**
  * Reads how a sentinel monitors a master.
  * @param login how it logs in to the data nodes, which sentinels do not reveal
- * @throws NoRoute, NoReply; ServerError when it monitors no master with this name
+ * @throws NoRouteError, NoReplyError; ServerError when it monitors no master with this name
  */
 export async function readRemonitorCommands(
   connection: NodeConnection,

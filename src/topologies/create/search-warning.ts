@@ -12,7 +12,7 @@ import { SEARCH_MODULE_HANGS_ADVICE, SEARCH_MODULE_HANGS_MESSAGE } from './annou
 
 /**
  * Warns if search cannot work in a cluster that was just created, because its image cannot run the relay.
- * @throws Failure, Cancelled, NoRoute, NoReply
+ * @throws Failure, Cancelled, NoRouteError, NoReplyError
  */
 export async function findSearchModuleWarning(
   monitor: EngineMonitor,

@@ -34,7 +34,7 @@ export const withSeedLockoutInPlan = (plan: TopologyPlan, loader: RestoreLoaderU
   })),
 });
 
-/** Ends the lockout, also in the configuration files. @throws Failure, NoRoute, NoReply */
+/** Ends the lockout, also in the configuration files. @throws Failure, NoRouteError, NoReplyError */
 export async function endSeedLockout(
   monitor: NodeProvisioner,
   topologyId: string,

@@ -225,12 +225,12 @@ export async function removeDumpUnlessSavePoints(
   }
 }
 
-/** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
+/** Starts a snapshot, unless the server refuses to. @throws NoRouteError, NoReplyError */
 export async function tryStartBgsave({ connection }: ServerToSave): Promise<void> {
   await connection.run(['BGSAVE']).catch(ignoreErrors(isInstanceOf(ServerError)));
 }
 
-/** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
+/** Whether a server's last snapshot succeeded. @throws NoRouteError, NoReplyError, ServerError */
 export const lastSaveSucceeded = async (master: ServerToSave): Promise<boolean> =>
   (await readPersistenceInfo(master)).get('rdb_last_bgsave_status') === 'ok';
 
@@ -240,7 +240,7 @@ const SAVE_RETRY_TIMEOUT_MS = 10_000;
 /**
  * Repeats a snapshot that has failed until it succeeds: until then, a server with save points refuses writes.
  * @returns whether that was necessary
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function retryFailedSave(master: ServerToSave): Promise<boolean> {
   if (await lastSaveSucceeded(master)) return false;

@@ -17,7 +17,7 @@ const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
  * server would replay every command since the last rewrite: it exits over one that it does not know, and skips one
  * whose options it does not know.
  * @param pauseCommands commands that keep writes paused, so that no command follows the snapshot
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function compactAppendOnlyFile(
   server: ServerToSave,
@@ -52,7 +52,7 @@ export async function compactAppendOnlyFile(
   await waitUntilPersisted(server, 'aof', NEVER_ABORTED, pauseCommands);
 }
 
-/** Waits for a rewrite or snapshot that was asked for. @throws Failure, Cancelled, NoRoute, NoReply, ServerError */
+/** Waits for a rewrite or snapshot that was asked for. @throws Failure, Cancelled, NoRouteError, NoReplyError, ServerError */
 export async function waitUntilPersisted(
   server: ConnectedServer,
   file: 'aof' | 'rdb',

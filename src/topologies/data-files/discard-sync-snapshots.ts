@@ -64,7 +64,7 @@ export async function hasLeftoverSyncRdb(
 /**
  * Deletes the snapshots of those running servers that write none on their own, so that they find no outdated one, whoever
  * starts them next.
- * @throws Failure, NoRoute, NoReply
+ * @throws Failure, NoRouteError, NoReplyError
  */
 export async function removeDumpsUnlessSavePoints(
   monitor: EngineAccess,

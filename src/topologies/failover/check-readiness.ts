@@ -216,7 +216,7 @@ async function findConnectionProblem(
 /**
  * The error of a node that would not obey REPLICAOF: our user lacks the permission, or the command was renamed. A port
  * that is no number is rejected only after the command itself was accepted, so nothing changes.
- * @throws NoRoute, NoReply
+ * @throws NoRouteError, NoReplyError
  */
 export async function probeReplicaOfRefusal({ connection }: FailoverNode): Promise<ServerError | undefined> {
   const [reply] = await connection.runAllSettled([['REPLICAOF', 'nobody', 'nowhere']]);

@@ -59,7 +59,7 @@ const possibleSentinelsAt = ({ store }: TopologyReader, { host }: SentinelClient
 
 /**
  * The servers that refuse our password and are connected to a topology as its sentinels.
- * @throws Failure, NoRoute, NoReply
+ * @throws Failure, NoRouteError, NoReplyError
  */
 export async function findPasswordRefusingSentinels(
   monitor: RedisServerAccess,
@@ -72,7 +72,7 @@ export async function findPasswordRefusingSentinels(
 
 /**
  * Sentinels that are not told of new roles send clients to the old master, and later undo the change.
- * @throws Failure naming such sentinels; NoRoute, NoReply
+ * @throws Failure naming such sentinels; NoRouteError, NoReplyError
  */
 export async function assertAllSentinelsNotifiable(
   monitor: RedisServerAccess,

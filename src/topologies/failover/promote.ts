@@ -200,7 +200,7 @@ async function executePromotion(
 
 /**
  * Checks that a replica would obey us, before its master is killed for it.
- * @throws Failure when our user lacks the permission, or the command was renamed; NoRoute, NoReply
+ * @throws Failure when our user lacks the permission, or the command was renamed; NoRouteError, NoReplyError
  */
 async function assertAcceptsReplicaOf(replica: FailoverNode): Promise<void> {
   const refusal = await probeReplicaOfRefusal(replica);

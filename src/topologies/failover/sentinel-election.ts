@@ -94,7 +94,7 @@ type HelloSenders = ReadonlyMap<FailoverNode, SentinelHelloSender>;
  * Chooses, for each sentinel, the peer in whose name it is told about the new master: the elected one or, for the
  * elected one itself, another. Its address and run id are those the sentinel knows, or it would treat the sender as a
  * stranger.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function chooseHelloSenders(
   { sentinels, name }: SentinelGroup,

@@ -204,7 +204,7 @@ export async function prepareSentinelUpdate(
   };
 }
 
-/** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRoute, NoReply */
+/** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRouteError, NoReplyError */
 export async function redirectSentinels(
   scope: TopologyOperationScope,
   sentinels: readonly FailoverNode[],
@@ -228,16 +228,16 @@ const LONE_SENTINEL_TIMEOUT_MS = 300;
  * later.
  */
 interface SentinelUpdate {
-  /** @throws Failure, NoRoute, NoReply */
+  /** @throws Failure, NoRouteError, NoReplyError */
   readonly master: (newMaster: FailoverNode) => Promise<void>;
-  /** @throws Failure, NoRoute, NoReply */
+  /** @throws Failure, NoRouteError, NoReplyError */
   readonly restoreSettings: () => Promise<void>;
 }
 
 /**
  * Prepares to inform a lone sentinel of a new master. It has no peer whose message it would accept, so it has to forget
  * the old master and monitor the new one with the same settings.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 async function prepareLoneSentinelUpdate(
   sentinel: FailoverNode,

@@ -231,7 +231,7 @@ async function demoteMaster(master: FailoverNode, successor: FailoverNode): Prom
 
 /**
  * How much of the replication stream a replica has applied, in bytes, whether its link is up or not.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 async function readReplicaOffset(replica: FailoverNode): Promise<number> {
   const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], QUERY_TIMEOUT_MS)));

@@ -20,7 +20,7 @@ import {
 } from '../nodes/keyspace';
 import { type AclUsers, endLockoutCommands } from './lockout';
 
-/** Sends batches one after another. @throws Failure at the first with a rejected command; NoRoute, NoReply */
+/** Sends batches one after another. @throws Failure at the first with a rejected command; NoRouteError, NoReplyError */
 export async function runCommandBatches(
   server: ConnectedServer,
   batches: readonly (readonly RedisCommand[])[],
@@ -29,7 +29,7 @@ export async function runCommandBatches(
     if (batch.length > 0) await runInDatabase(server, 0, batch, timeLimits.stalledReply);
 }
 
-/** @throws Failure, NoRoute, NoReply */
+/** @throws Failure, NoRouteError, NoReplyError */
 export async function readAclUsers(server: ConnectedServer): Promise<AclUsers> {
   const [lines] = await runInDatabase(server, 0, [['ACL', 'LIST']], timeLimits.stalledReply);
   return parseAclList(replyItems(lines).map(String));
@@ -38,7 +38,7 @@ export async function readAclUsers(server: ConnectedServer): Promise<AclUsers> {
 /**
  * Gives the users of a node their rules back.
  * @returns whether it was still locked
- * @throws Failure, NoRoute, NoReply
+ * @throws Failure, NoRouteError, NoReplyError
  */
 export async function endClientLockout(
   monitor: EngineAccess,

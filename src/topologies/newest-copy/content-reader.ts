@@ -82,13 +82,13 @@ export class NodeContentReader {
    * @throws Cancelled
    */
   compare(
-    aspect: 'equal' | 'commands' | 'keys',
+    aspect: 'equal' | 'containsAofTail' | 'containsAllKeys',
     node: NodeSnapshot,
     other: NodeSnapshot,
     isUrgent: boolean,
   ): Promise<DataComparisonResult | undefined> {
     return this.#withFallback(false, `${node.name} could not be compared with ${other.name}`, async () => {
-      if (aspect === 'commands') {
+      if (aspect === 'containsAofTail') {
         const [nodeCommands = '', otherCommands = ''] = await awaitAllThenThrow(
           [node, other].map((one) => this.#readAofCommands(one)),
         );
@@ -109,7 +109,7 @@ export class NodeContentReader {
   }
 
   async #compareServers(
-    aspect: 'equal' | 'keys',
+    aspect: 'equal' | 'containsAllKeys',
     server: ConnectedServer | undefined,
     otherServer: ConnectedServer | undefined,
     isUrgent: boolean,
@@ -119,14 +119,17 @@ export class NodeContentReader {
       ? AbortSignal.any([cancelSignal, AbortSignal.timeout(URGENT_COMPARE_TIMEOUT_MS)])
       : cancelSignal;
     try {
-      if (aspect === 'keys') return await containsAllDataOf(server, otherServer, signal);
+      if (aspect === 'containsAllKeys') return await containsAllDataOf(server, otherServer, signal);
       if (!(await haveSameContents(server, otherServer, signal))) return false;
     } catch (error) {
       if (!(error instanceof Cancelled) || cancelSignal.aborted) throw error;
       this.#hasUrgentCompareTimedOut = true;
       return undefined;
     }
-    return ((await isFullyComparable(server)) && (await isFullyComparable(otherServer))) || 'alike';
+    return (
+      ((await isFullyComparable(server)) && (await isFullyComparable(otherServer))) ||
+      'equalAsFarAsComparable'
+    );
   }
 
   async #isTooLargeForUrgentCompare(node: NodeSnapshot): Promise<boolean> {

@@ -40,7 +40,7 @@ export class DataCopyComparer {
     const unreadMember = [b, a, ...this.shard.members].find(
       ({ state, dataCopy: copy }) => state !== 'silent' && !copy.recencyHints,
     );
-    if (unreadMember) this.pendingFactRequest ??= { aspect: 'details', node: unreadMember.id };
+    if (unreadMember) this.pendingFactRequest ??= { aspect: 'replicationHistory', node: unreadMember.id };
     return false;
   }
 
@@ -73,12 +73,12 @@ export class DataCopyComparer {
 
   /** A hint: whether `a` has every key of `b`. Its further keys were either written there, or deleted in `b`. */
   hasAllKeysOf(a: ShardMember, b: ShardMember): boolean {
-    return !mayHaveData(b) || this.#lookUpComparison('keys', a, b) === true;
+    return !mayHaveData(b) || this.#lookUpComparison('containsAllKeys', a, b) === true;
   }
 
   #keyCountOf({ id, state, dataCopy: copy }: ShardMember): number {
     if (copy.keyCount === undefined && state === 'stopped')
-      this.pendingFactRequest ??= { aspect: copy.recencyHints ? 'count' : 'details', node: id };
+      this.pendingFactRequest ??= { aspect: copy.recencyHints ? 'keyCount' : 'replicationHistory', node: id };
     return copy.keyCount ?? Number.NaN;
   }
 
@@ -105,8 +105,8 @@ export class DataCopyComparer {
     if (!wasLinkedAtKill(replica, master)) return false;
     if (!replica.dataCopy.recencyHints?.isAppendOnly) return this.hasAllKeysOf(replica, master);
     return (
-      this.#lookUpComparison('commands', replica, master) === true &&
-      !this.#lookUpComparison('commands', master, replica)
+      this.#lookUpComparison('containsAofTail', replica, master) === true &&
+      !this.#lookUpComparison('containsAofTail', master, replica)
     );
   }
 
@@ -116,7 +116,7 @@ export class DataCopyComparer {
   }
 
   #lookUpComparison(
-    aspect: 'equal' | 'commands' | 'keys',
+    aspect: 'equal' | 'containsAofTail' | 'containsAllKeys',
     a: ShardMember,
     b: ShardMember,
   ): DataComparisonResult {

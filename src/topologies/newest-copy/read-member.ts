@@ -73,7 +73,7 @@ export const nodeIdOfAddress = (topology: TopologySnapshot, address: string): st
 
 /**
  * A node's reply to INFO ALL, and if it has no keys, whether it has search indexes.
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function readFullInfo(
   monitor: ServerAndContainerAccess,

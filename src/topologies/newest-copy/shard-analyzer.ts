@@ -174,7 +174,7 @@ export class ShardAnalyzer {
           shardFactRequestKey(question),
           await this.#runComparison(question, options),
         );
-      else if (question.aspect === 'count') await this.#countKeys(this.node(question.node), options);
+      else if (question.aspect === 'keyCount') await this.#countKeys(this.node(question.node), options);
       else await this.#readDetails(this.node(question.node), options);
     }
   }

@@ -44,14 +44,18 @@ export interface ShardState {
   readonly comparisonResults: ReadonlyMap<string, DataComparisonResult>;
 }
 
-/** False also if a comparison was not possible. `alike`: no difference was found, but some data cannot be compared. */
-export type DataComparisonResult = boolean | 'alike';
+/** False also if a comparison was not possible. */
+export type DataComparisonResult = boolean | 'equalAsFarAsComparable';
 
 /** A fact that is too expensive to read unless a decision depends on it. */
 export type ShardFactRequest =
-  | { readonly aspect: 'details' | 'count'; readonly node: string }
-  /** `equal`: whether two nodes have the same contents. The hints: whether one has the last commands or all keys of another. */
-  | { readonly aspect: 'equal' | 'commands' | 'keys'; readonly node: string; readonly otherNode: string };
+  | { readonly aspect: 'replicationHistory' | 'keyCount'; readonly node: string }
+  /** Only `equal` is a proof; the other two are hints. */
+  | {
+      readonly aspect: 'equal' | 'containsAofTail' | 'containsAllKeys';
+      readonly node: string;
+      readonly otherNode: string;
+    };
 
 export const shardFactRequestKey = (question: ShardFactRequest): string =>
   `${question.aspect} ${question.node} ${'otherNode' in question ? question.otherNode : ''}`;

@@ -86,7 +86,7 @@ export async function runIfSupported(server: ConnectedServer, command: RedisComm
   throw reply;
 }
 
-/** Sends commands that must all succeed, to a server that may stall. @throws the first ServerError; NoRoute, NoReply */
+/** Sends commands that must all succeed, to a server that may stall. @throws the first ServerError; NoRouteError, NoReplyError */
 export const sendAllOrThrow = (
   { connection }: ConnectedServer,
   commands: readonly (readonly string[])[],

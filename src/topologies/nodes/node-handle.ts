@@ -61,7 +61,7 @@ export const isDataNodeHandle = (node: NodeHandle) => node.role !== 'sentinel';
 
 /**
  * The role that a server reports right now: `master`, `slave` or `sentinel`.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function readRole(
   { connection }: Pick<NodeHandle, 'connection'>,
@@ -92,7 +92,7 @@ export function createNodeHandles(
   );
 }
 
-/** A node's view of the cluster. @throws NoRoute, NoReply, ServerError */
+/** A node's view of the cluster. @throws NoRouteError, NoReplyError, ServerError */
 export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
   return parseClusterViewReplies(
     node,
@@ -141,7 +141,7 @@ export interface FailoverNode extends NodeHandle {
   /**
    * Sends commands that change who is master. Proves the topology lock first: two windows doing this at once could
    * create two masters.
-   * @throws LockLostFailure, NoRoute, NoReply
+   * @throws LockLostFailure, NoRouteError, NoReplyError
    */
   readonly sendUnderLock: (
     commands: readonly (readonly string[])[],
@@ -214,7 +214,7 @@ export function requireSingleMaster(nodes: readonly NodeHandle[]): NodeHandle {
   return master;
 }
 
-/** @throws NoRoute, NoReply, ServerError */
+/** @throws NoRouteError, NoReplyError, ServerError */
 export async function readSentinelView(
   { connection }: Pick<NodeHandle, 'connection'>,
   masterName: string,

@@ -10,7 +10,7 @@ import { ServerError } from '../../core/redis/reply';
 import { infoShowsPositionReached } from './master-data';
 import { isServerRequestError } from './server-errors';
 
-/** @throws Failure, NoRoute, NoReply, ServerError */
+/** @throws Failure, NoRouteError, NoReplyError, ServerError */
 export async function readNodeInfo(
   monitor: RedisServerAccess,
   { id }: NodeSnapshot,
@@ -30,7 +30,7 @@ export async function hasNodeReachedPosition(
   return info !== undefined && infoShowsPositionReached(info, position) === true;
 }
 
-/** The value that a server has now for the setting of a promotion block. @throws NoRoute, NoReply, ServerError */
+/** The value that a server has now for the setting of a promotion block. @throws NoRouteError, NoReplyError, ServerError */
 export async function readPromotionBlockSetting(
   connection: NodeConnection,
   { setting, masterName }: Pick<PromotionBlock, 'setting' | 'masterName'>,

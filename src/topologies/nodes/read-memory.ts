@@ -4,7 +4,7 @@ import { timeLimits } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
 import { parseServerMemory, type ServerMemory } from './memory-limits';
 
-/** @throws NoRoute, NoReply, ServerError */
+/** @throws NoRouteError, NoReplyError, ServerError */
 export async function readServerMemory(connection: NodeConnection): Promise<ServerMemory> {
   return parseServerMemory(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
 }
@@ -15,7 +15,7 @@ const EVICTION_TIMEOUT_MS = 5000;
 /**
  * Reads a server's memory once it has evicted what it has to, which it does in short bursts (evict.c,
  * performEvictions).
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function readMemoryAfterEviction(connection: NodeConnection): Promise<ServerMemory> {
   const deadline = performance.now() + EVICTION_TIMEOUT_MS;

@@ -52,7 +52,7 @@ export async function refreshTimeSeriesClusterMap(
   );
 }
 
-/** {@link refreshTimeSeriesClusterMap} for one node. @throws Failure, NoRoute, NoReply, ServerError */
+/** {@link refreshTimeSeriesClusterMap} for one node. @throws Failure, NoRouteError, NoReplyError, ServerError */
 export async function refreshTimeSeriesClusterMapOn(connection: NodeConnection): Promise<void> {
   // Unlike MODULE LIST, this is answered while the server is loading.
   const modules = String(await connection.run(['INFO', 'modules']));

@@ -21,7 +21,7 @@ const CONFIG_COMMAND: Readonly<Record<ServerKind, readonly string[]>> = {
   sentinel: ['SENTINEL', 'CONFIG'],
 };
 
-/** Reads the settings and ACL users that a server has now. @throws NoRoute, NoReply; ServerError while it loads */
+/** Reads the settings and ACL users that a server has now. @throws NoRouteError, NoReplyError; ServerError while it loads */
 export async function readServerSettings(
   connection: NodeConnection,
   kind: ServerKind = 'data',
@@ -47,7 +47,7 @@ interface AppliedSettings {
 /**
  * Changes the settings and ACL users that differ from the wanted ones, and reads them back. Does not save them.
  * @param shouldSkip selects the settings to leave as they are
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function applyServerSettings(
   connection: NodeConnection,
@@ -91,7 +91,7 @@ const FILE_ONLY_SENTINEL_OPTIONS = [
 /**
  * The commands that set those options of a monitored master that only the sentinel's file shows. They may contain a
  * password.
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function readSentinelSetCommandsFromFile(
   engine: Engine,

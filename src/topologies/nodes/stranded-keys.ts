@@ -8,7 +8,7 @@ import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys'
 
 /**
  * Describes the keys that a cluster master would lose in slots that it does not own.
- * @throws Failure, NoRoute, NoReply
+ * @throws Failure, NoRouteError, NoReplyError
  */
 export async function describeUnownedSlotKeyLoss(
   monitor: RedisServerAccess,

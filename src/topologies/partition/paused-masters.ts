@@ -1,5 +1,5 @@
 import { readCurrentContainerRun, recordWritePausedNodes } from '../../core/docker/records/partition-records';
-import { requireTopologyExists } from '../../core/model/failure';
+import { requireDefined } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -44,7 +44,7 @@ export class WritePausedMasters {
     for (const node of masters)
       await this.#sendUnderLock(
         node,
-        requireTopologyExists(writePauseCommands('pause', INDEFINITE_PAUSE_DURATION_MS)[0]),
+        requireDefined(writePauseCommands('pause', INDEFINITE_PAUSE_DURATION_MS)[0]),
       ).catch(rethrowAsFailure(text('Writes could not be paused on {0}', node.name)));
   }
 
@@ -53,7 +53,7 @@ export class WritePausedMasters {
   }
 
   connectionTo({ id }: NodeSnapshot): NodeConnection {
-    return requireTopologyExists(this.#connections.get(id));
+    return requireDefined(this.#connections.get(id));
   }
 
   /** @param deadline by `performance.now()`: after it, the node stays paused @throws Failure, and connection errors */

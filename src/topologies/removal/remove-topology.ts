@@ -94,7 +94,8 @@ export async function removeTopologyResources(
   const networkHolder = findSharedNetworkContainer(reachable, topologyId);
   const otherContainers = reachable.filter((container) => container !== networkHolder);
   // With all its ports, the holder takes longest. But Podman does not remove it while others share its network.
-  if (networkHolder && engine.dockerVersion !== undefined) await remove([networkHolder, ...otherContainers]);
+  if (networkHolder && engine.standaloneDockerVersion !== undefined)
+    await remove([networkHolder, ...otherContainers]);
   else {
     await remove(otherContainers);
     if (networkHolder) await remove([networkHolder]);

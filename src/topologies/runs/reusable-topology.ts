@@ -8,7 +8,7 @@ import {
   writeIdleMarker,
 } from '../../core/docker/records/idle-markers';
 import { LeaseTakenError } from '../../core/locks/lease';
-import { errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
+import { errorMessage, Failure, requireDefined, requireTopologyExists } from '../../core/model/failure';
 import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
@@ -212,7 +212,7 @@ async function resetToBaseline(
   if (nodes.length !== baseline.nodes.length)
     throw changedSinceCreationFailure(spec.name, 'nodes were added or removed');
   await awaitAllThenThrow(
-    nodes.map((node, i) => restoreNodeConfig(node, requireTopologyExists(baseline.nodeSetupStates[i]))),
+    nodes.map((node, i) => restoreNodeConfig(node, requireDefined(baseline.nodeSetupStates[i]))),
   );
   await flushTopology({ spec, nodes }, signal);
 }

@@ -19,7 +19,7 @@ import { awaitAllThenThrow } from '../nodes/wait';
  * Gives a new node the settings and ACL users that a running one has now, and saves them.
  * @param peers all running nodes of its kind
  * @returns remarks on what still differs
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function copySettingsToNewNode(
   source: NodeHandle,
@@ -53,7 +53,7 @@ export async function copySettingsToNewNode(
   return remarks;
 }
 
-/** A new node gets the image of its peers, unless that was deleted by force. @throws NoRoute, NoReply, ServerError */
+/** A new node gets the image of its peers, unless that was deleted by force. @throws NoRouteError, NoReplyError, ServerError */
 export async function versionMismatchRemarks(source: NodeHandle, newNode: NodeHandle): Promise<Text[]> {
   const versionOf = async (node: NodeHandle): Promise<string> => {
     const { product, version } = parseServerFacts(await queryInfo(node, 'server'));
@@ -103,7 +103,7 @@ async function readModuleNames({ connection }: NodeHandle): Promise<string[]> {
 /**
  * Makes a new sentinel monitor its master with the timeouts, login and scripts that a running one has now.
  * @returns remarks on what it refused
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function copySentinelMonitorOptions(
   engine: Engine,

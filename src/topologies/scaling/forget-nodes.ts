@@ -25,7 +25,7 @@ const FORGET_TIMEOUT_MS = 20_000;
  * Makes every node of a cluster forget the removed nodes. CLUSTER FORGET goes to all at the same time: a node learns
  * about a forgotten one again from the gossip of a node that still knows it, unless it forgot it less than 60 s ago.
  * The removed servers must have stopped by then, or they would add the others again. Repeated until no node knows them.
- * @throws Failure naming the node that does not forget; Cancelled, NoRoute, NoReply
+ * @throws Failure naming the node that does not forget; Cancelled, NoRouteError, NoReplyError
  */
 export async function makeClusterForgetNodes(
   nodes: readonly NodeHandle[],
@@ -84,7 +84,7 @@ const REPLICA_DISCONNECT_TIMEOUT_MS = 20_000;
  * which takes up to 10 s. A sentinel that is told in one batch to REMOVE the master and MONITOR it again with the same
  * settings polls it immediately (measured: it knows the replicas within 0.1 s, compared to 5 s after RESET). The other
  * sentinels are introduced to it with the hello messages they would send within 2 s anyway.
- * @throws Failure with the sentinel and what it does not know; Cancelled between two sentinels; NoRoute, NoReply
+ * @throws Failure with the sentinel and what it does not know; Cancelled between two sentinels; NoRouteError, NoReplyError
  */
 export async function makeSentinelsForgetNodes(
   { monitor, topology, operation }: TopologyOperationScope,

@@ -99,7 +99,7 @@ function lacksMasterOfReplica(view: ClusterView | undefined, allViews: readonly 
   });
 }
 
-/** Makes a cluster node a replica of a master it already knows. @throws ServerError, NoRoute, NoReply */
+/** Makes a cluster node a replica of a master it already knows. @throws ServerError, NoRouteError, NoReplyError */
 export async function clusterReplicate(replica: NodeHandle, master: NodeHandle): Promise<void> {
   const { myId } = await readClusterView(master);
   const view = await readClusterView(replica);
@@ -113,7 +113,7 @@ const FUNCTION_COPY_TIMEOUT_MS = 30_000;
 /**
  * Copies the functions of the other masters to a new one. Each master keeps its own copy, and clients call them on
  * whichever master owns their keys.
- * @throws Failure when they are rejected; NoRoute, NoReply, ServerError
+ * @throws Failure when they are rejected; NoRouteError, NoReplyError, ServerError
  */
 async function copyFunctions(masters: readonly NodeHandle[], newMaster: NodeHandle): Promise<void> {
   const libraries = nonConflictingLibraries((await Promise.all(masters.map(listFunctionLibraries))).flat());
@@ -134,7 +134,7 @@ async function copyFunctions(masters: readonly NodeHandle[], newMaster: NodeHand
 
 const MIN_REPLICAS_SETTING = 'min-replicas-to-write';
 
-/** How many replicas a master needs to accept writes; 0 if it refuses CONFIG. @throws NoRoute, NoReply */
+/** How many replicas a master needs to accept writes; 0 if it refuses CONFIG. @throws NoRouteError, NoReplyError */
 export async function readMinReplicasToWrite({ connection }: NodeHandle): Promise<number> {
   const [reply] = await connection.runAllSettled([['CONFIG', 'GET', MIN_REPLICAS_SETTING]]);
   return Number(flatReplyToMap(reply)?.get(MIN_REPLICAS_SETTING) ?? 0);

@@ -209,7 +209,7 @@ async function waitForReplicaDiscovery(
   );
 }
 
-/** Number of replicas connected to a master. @throws NoRoute, NoReply, ServerError */
+/** Number of replicas connected to a master. @throws NoRouteError, NoReplyError, ServerError */
 export async function countConnectedReplicas(master: NodeHandle): Promise<number> {
   const info = parseInfo(String(await master.connection.run(['INFO', 'replication'])));
   return Number(info.get('connected_slaves') ?? 0);
@@ -256,7 +256,7 @@ async function joinSentinels(
   return remarks.flat();
 }
 
-/** Sets the quorum of sentinels, which save it, and reads it back. @throws Failure, ServerError, NoRoute, NoReply */
+/** Sets the quorum of sentinels, which save it, and reads it back. @throws Failure, ServerError, NoRouteError, NoReplyError */
 export async function setSentinelQuorum(
   sentinels: readonly NodeHandle[],
   masterName: string,
@@ -287,7 +287,7 @@ const SHORTEN_INFO_PERIOD_SCRIPT = `exec >/dev/null 2>&1
  * Makes a sentinel that was created here ask its master for replicas now, instead of within 10 s. Only the period decides
  * when it asks (sentinel.c, sentinelSendPeriodicCommands): a new connection does not, and SENTINEL RESET makes it forget
  * the other sentinels. Before Redis 7 the period is fixed, and this does nothing.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 async function triggerSentinelRefresh(
   monitor: ServerAndContainerAccess,

@@ -413,7 +413,7 @@ const MAX_CONCURRENT_REMOVALS = 3;
  * Removes nodes that a topology no longer needs: stops their servers, makes all others forget them, then removes their
  * containers and volumes. The containers stay until no node knows them, so after an interruption, running it again
  * continues where it stopped.
- * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
+ * @throws Failure, Cancelled, NoRouteError, NoReplyError, ServerError
  */
 export async function forgetAndRemoveNodes(
   scope: TopologyOperationScope,

@@ -129,7 +129,7 @@ async function readImageTraits(engine: Engine, image: string): Promise<ImageTrai
 
 /**
  * The values of those directives that a server reports. Asks for each by name, because a pattern leaves out hidden ones.
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function readConfigValues(
   connection: NodeConnection,
@@ -143,7 +143,7 @@ export async function readConfigValues(
  * The ids of the nodes that lack a change.
  * @param settings what a server with the change reports. Other directives, such as `rename-command`, are looked up in
  *   the node's file
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function findNodesLackingChange(
   monitor: ServerAndContainerAccess,

@@ -95,7 +95,7 @@ async function moveRound(
 
 /**
  * Whether a node takes part in an atomic migration. Servers carry on when the process that started one is gone.
- * @throws NoRoute, NoReply
+ * @throws NoRouteError, NoReplyError
  */
 export async function isMigratingAtomically(connection: NodeConnection): Promise<boolean> {
   return (await listMigrationJobs(connection, 'EXPORT')).some(({ status: how }) => how.state === 'running');

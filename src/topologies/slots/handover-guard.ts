@@ -49,7 +49,7 @@ export class WritesAtRiskFailure extends Failure {
   }
 }
 
-/** The atomic migrations that a node takes part in, or has taken part in. @throws NoRoute, NoReply */
+/** The atomic migrations that a node takes part in, or has taken part in. @throws NoRouteError, NoReplyError */
 export async function listMigrationJobs(
   connection: NodeConnection,
   side: 'EXPORT' | 'IMPORT',
@@ -89,7 +89,7 @@ export class SlotHandoverGuard {
     this.#source = nodes.nodeById(moves[0]?.from ?? '');
   }
 
-  /** Call it before the migration starts. @throws NoRoute, NoReply */
+  /** Call it before the migration starts. @throws NoRouteError, NoReplyError */
   async ignoreExistingJobs(): Promise<void> {
     for (const { name } of await listMigrationJobs(this.#source.controlConnection, 'EXPORT'))
       this.#ignoredJobNames.add(name);

@@ -22,7 +22,7 @@ const MAX_ROUNDING_FACTOR = 1.25;
  * large one. What MEMORY USAGE leaves out, such as expiry tables and search indexes, is shared among the keys. If
  * that command is forbidden, all keys count as equally large.
  * @param onProgress gets the number of keys measured so far
- * @throws NoRoute, NoReply, ServerError, Cancelled
+ * @throws NoRouteError, NoReplyError, ServerError, Cancelled
  */
 export async function measureSlotBytes(
   { controlConnection }: MigrationNode,
@@ -76,7 +76,7 @@ const MAX_SAMPLED_KEYS = 1000;
 /**
  * The bytes that the keys of some slots take: measured if they are few, and otherwise estimated from a sample.
  * @param totalKeys how many keys the node has
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function estimateMoveBytes(
   control: NodeConnection,

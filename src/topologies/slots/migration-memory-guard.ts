@@ -86,7 +86,7 @@ export class MigrationMemoryGuard {
    * The losses that memory limits have caused since {@link assertEnoughMemoryFor}.
    * @returns `hasUnacceptedLoss` if a target is full, or evicted keys and is no cache, and the user had not accepted
    * that
-   * @throws NoRoute, NoReply, ServerError
+   * @throws NoRouteError, NoReplyError, ServerError
    */
   async readMemoryLosses(): Promise<{ reports: Text[]; hasUnacceptedLoss: boolean }> {
     const reports: Text[] = [];

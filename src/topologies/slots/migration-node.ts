@@ -262,7 +262,7 @@ export function setSlotCommand(slot: number, state: SlotState): string[] {
   return ['CLUSTER', 'SETSLOT', String(slot), state.state.toUpperCase(), ...peer];
 }
 
-/** Whether a node believes that it owns one of the slots. @throws NoRoute, NoReply, ServerError */
+/** Whether a node believes that it owns one of the slots. @throws NoRouteError, NoReplyError, ServerError */
 export async function ownsAnySlot(
   { controlConnection, clusterId }: MigrationNode,
   slots: readonly number[],

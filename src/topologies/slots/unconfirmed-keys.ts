@@ -46,7 +46,7 @@ export class UnconfirmedKeys {
    *
    * Calls at the same time share one run: a second one might delete keys that the first caller has sent again by then,
    * when the target has the only copy.
-   * @throws NoRoute, NoReply while the target does not respond: the keys stay unconfirmed; ServerError, LockLostFailure,
+   * @throws NoRouteError, NoReplyError while the target does not respond: the keys stay unconfirmed; ServerError, LockLostFailure,
    * Failure
    */
   async retractFromTarget(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {

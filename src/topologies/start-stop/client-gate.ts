@@ -89,7 +89,7 @@ export class ClientWriteGate {
     if (!(await isolateContainer(engine, { node, topology }))) this.#isolatedIds.delete(node.id);
   }
 
-  /** Replaces the pause that a server has woken up with by one of ours. @throws NoRoute, NoReply */
+  /** Replaces the pause that a server has woken up with by one of ours. @throws NoRouteError, NoReplyError */
   async renewWritePause({ id }: NodeSnapshot): Promise<void> {
     const record = this.#freezeRecords.get(id);
     if (!record) return;

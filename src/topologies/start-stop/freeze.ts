@@ -106,7 +106,7 @@ export async function pauseWritesAndContainer(
 
 /**
  * @returns undefined if somebody else has paused its writes, which the end of our pause would resume too
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 async function pauseWritesForFreeze(
   monitor: ServerAndContainerAccess,

@@ -36,7 +36,7 @@ export async function isolateContainer(engine: Engine, { node, topology }: NodeI
       [...userSettings, ...Object.values(addresses)].some((one) => one && one.length > 0)
     );
   });
-  const isDocker = engine.dockerVersion !== undefined;
+  const isDocker = engine.standaloneDockerVersion !== undefined;
   if (
     !isDocker ||
     !usesAttachableNetworks ||

@@ -54,7 +54,7 @@ export class StoppingServer {
     return this.#pause !== undefined && !this.#hasLapsed && performance.now() < this.#pausedUntil;
   }
 
-  /** Does nothing on a replica. @throws Failure, NoRoute, NoReply, ServerError */
+  /** Does nothing on a replica. @throws Failure, NoRouteError, NoReplyError, ServerError */
   async pauseWrites(): Promise<void> {
     const pauseMethod = writePauseMethodForStop(this.node);
     if (!pauseMethod) return;
@@ -73,7 +73,7 @@ export class StoppingServer {
       this.#renewalTimer = setInterval(() => this.#renew(), RENEW_INTERVAL_MS);
   }
 
-  /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
+  /** Renews the pause too. @throws NoRouteError, NoReplyError, ServerError */
   async readInfo(): Promise<InfoFields> {
     const sentAt = performance.now();
     const replies = await this.#connection.runAllOrThrow([...this.#pauseCommands, ['INFO']]);
@@ -85,7 +85,7 @@ export class StoppingServer {
   /**
    * Makes it write a snapshot. That may take longer than a pause lasts, so the pause is renewed in the same batch, before
    * the server reads other clients.
-   * @throws NoRoute, NoReply, ServerError
+   * @throws NoRouteError, NoReplyError, ServerError
    */
   async saveRdb(): Promise<void> {
     const save = async (): Promise<ServerError | undefined> =>
@@ -101,7 +101,7 @@ export class StoppingServer {
 
   /**
    * Rewrites its append-only file if it would skip the transactions in it at its next start (core/model/config/acl.ts).
-   * @throws Failure, NoRoute, NoReply, ServerError
+   * @throws Failure, NoRouteError, NoReplyError, ServerError
    */
   async rewriteAofIfUnloadable(): Promise<void> {
     const connection = this.#connection;
@@ -142,7 +142,7 @@ export class StoppingServer {
 
 const PAUSE_REPLY_TIMEOUT_MS = 3000;
 
-/** Makes a server write a snapshot, without pausing its writes. @throws Failure, NoRoute, NoReply, ServerError */
+/** Makes a server write a snapshot, without pausing its writes. @throws Failure, NoRouteError, NoReplyError, ServerError */
 export function saveRdbWithoutWritePause(
   monitor: ServerAndContainerAccess,
   node: NodeSnapshot,

@@ -104,7 +104,7 @@ export async function recordTemporaryChanges(
   };
 }
 
-/** Leaves out the settings that have these values already, or that the server does not report. @throws NoRoute, NoReply */
+/** Leaves out the settings that have these values already, or that the server does not report. @throws NoRouteError, NoReplyError */
 export async function planSettingChanges(
   node: NodeSnapshot,
   server: ConnectedServer,
@@ -128,7 +128,7 @@ export async function planSettingChanges(
 /**
  * Changes settings of some nodes until the result is undone or disposed of.
  * @param onError makes the change optional: it receives a node's error, and the other nodes are still changed
- * @throws Failure, NoRoute, NoReply, ServerError; the settings have been set back then
+ * @throws Failure, NoRouteError, NoReplyError, ServerError; the settings have been set back then
  */
 export async function changeSettingsTemporarily(
   monitor: ServerAndContainerAccess,
@@ -169,7 +169,7 @@ export async function changeSettingsTemporarily(
 /**
  * Notes the settings and users of a data node that is about to be restarted. Undoing applies them to the restarted
  * server.
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function recordSettingsBeforeRestart(
   monitor: ServerAndContainerAccess,

@@ -23,7 +23,7 @@ import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
 import { applyServerSettings, readServerSettings } from '../nodes/server-settings';
 import { wasFileWrittenSince } from './undo-setting';
 
-/** @throws Failure, NoRoute, NoReply, ServerError */
+/** @throws Failure, NoRouteError, NoReplyError, ServerError */
 export async function readSettingsToSave(
   monitor: EngineAccess,
   node: NodeSnapshot,
@@ -82,7 +82,7 @@ export interface RestoredSettings {
 
 /**
  * Restores the saved settings and users in the server's memory, without changing any file.
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function restoreSettingsAfterRestart(
   monitor: EngineAccess,

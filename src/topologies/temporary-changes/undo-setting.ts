@@ -28,7 +28,7 @@ export async function wasFileWrittenSince(
  * because the order can matter: a policy that evicts must not return while the memory limit is one byte.
  * @param notedAt when the changes were noted, ms since 1970
  * @returns the names of the settings that were set back
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function undoSettingChanges(
   monitor: EngineAccess,

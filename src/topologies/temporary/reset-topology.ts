@@ -30,7 +30,7 @@ export interface NodeConfigState {
 /** Sorted, because servers answer in the order of a hash table. */
 const sortedPairsOf = (reply: unknown): [string, string][] => [...(flatReplyToMap(reply) ?? [])].sort();
 
-/** Sends commands that must all succeed. @throws NoRoute, NoReply, ServerError */
+/** Sends commands that must all succeed. @throws NoRouteError, NoReplyError, ServerError */
 function runAll(node: NodeHandle, commands: readonly (string | readonly string[])[]): Promise<RedisReply[]> {
   const argLists = commands.map((one) => (typeof one === 'string' ? one.split(' ') : one));
   return node.connection.runAllOrThrow(argLists);
@@ -48,7 +48,7 @@ const IDENTITY_INFO_FIELDS = [
 const MASTER_IDENTITY_FIELD_PATTERN =
   /^(?:name|ip|port|flags|quorum|config-epoch|down-after-milliseconds|failover-timeout|parallel-syncs|.*-script)$/;
 
-/** @throws NoRoute, NoReply; ServerError, also before Redis 7 */
+/** @throws NoRouteError, NoReplyError; ServerError, also before Redis 7 */
 export async function readNodeConfigState(node: NodeHandle): Promise<NodeConfigState> {
   const roleCommands = isDataNodeHandle(node)
     ? ['CONFIG GET *', 'MODULE LIST']
@@ -173,14 +173,14 @@ async function assertNoDataCommandsRun(
     );
 }
 
-/** Makes sure that nothing has worked with the data since the last run. @throws Failure, NoRoute, NoReply, ServerError */
+/** Makes sure that nothing has worked with the data since the last run. @throws Failure, NoRouteError, NoReplyError, ServerError */
 export async function assertDataUntouched(nodes: readonly NodeHandle[]): Promise<void> {
   await awaitAllThenThrow(
     nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, usesData)),
   );
 }
 
-/** Takes reads out of the statistics. @throws Failure if anything else was done; NoRoute, NoReply, ServerError */
+/** Takes reads out of the statistics. @throws Failure if anything else was done; NoRouteError, NoReplyError, ServerError */
 export async function clearReadsFromStatistics(nodes: readonly NodeHandle[]): Promise<void> {
   await awaitAllThenThrow(
     nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, writesData)),
@@ -188,7 +188,7 @@ export async function clearReadsFromStatistics(nodes: readonly NodeHandle[]): Pr
   await resetServerStatistics(nodes);
 }
 
-/** Takes back the settings and users of a run. @throws Failure if anything else differs; NoRoute, NoReply, ServerError */
+/** Takes back the settings and users of a run. @throws Failure if anything else differs; NoRouteError, NoReplyError, ServerError */
 export async function restoreNodeConfig(node: NodeHandle, baseline: NodeConfigState): Promise<void> {
   const currentSetup = await readNodeConfigState(node);
   if (!isDeepStrictEqual(currentSetup.identity, baseline.identity))
@@ -212,7 +212,7 @@ export async function restoreNodeConfig(node: NodeHandle, baseline: NodeConfigSt
 
 /**
  * Makes sure that no program has used a server since the last run, or is still connected to it.
- * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
+ * @throws Failure, Cancelled, NoRouteError, NoReplyError, ServerError
  */
 export async function assertNodeUnused(node: NodeHandle, signal: AbortSignal): Promise<void> {
   await assertDataUntouched([node]);
@@ -226,7 +226,7 @@ export async function assertNodeUnused(node: NodeHandle, signal: AbortSignal): P
 
 /**
  * Deletes all keys, scripts and functions, and checks that the topology is ready and that every node is empty.
- * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
+ * @throws Failure, Cancelled, NoRouteError, NoReplyError, ServerError
  */
 export async function flushTopology({ spec, nodes }: RunningTopology, signal: AbortSignal): Promise<void> {
   const dataNodes = nodes.filter(isDataNodeHandle);

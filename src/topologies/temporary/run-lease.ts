@@ -45,7 +45,7 @@ export async function takeRunLease(
     image,
     script: WAIT_FOR_DISCONNECT_SCRIPT,
     networkDisabled: true,
-    labels: { [LABEL.temporary]: topology },
+    labels: { [LABEL.pinnedTopology]: topology },
   };
   const take = async (): Promise<void> => {
     takenLease = await takeLease(engine, leaseName(topology), RUN_LEASE_HOLDER, { signal });

@@ -27,7 +27,7 @@ async function hasClientNamed(connection: NodeConnection, prefix: string): Promi
   );
 }
 
-/** A restore would take added or deleted sample keys for its own failure. @throws Failure, NoRoute, NoReply */
+/** A restore would take added or deleted sample keys for its own failure. @throws Failure, NoRouteError, NoReplyError */
 export async function assertNoRestoreRunning(router: KeyRouter): Promise<void> {
   const hasRestoreClient = await Promise.all(
     router.masters.map((node) => hasClientNamed(router.connectionTo(node), RESTORE_CLIENT_PREFIX)),
@@ -43,7 +43,7 @@ export async function assertNoRestoreRunning(router: KeyRouter): Promise<void> {
  * Stops the sample traffic of any window, so that a restore does not blame differences on other clients. A sender that
  * does not react is no reason to fail, because its writes change no data.
  * @param connection to the master that has `TRAFFIC_SENDER_ID_KEY`
- * @throws NoRoute, NoReply, Cancelled
+ * @throws NoRouteError, NoReplyError, Cancelled
  */
 export async function stopTrafficForRestore(
   connection: NodeConnection,

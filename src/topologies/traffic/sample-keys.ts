@@ -24,7 +24,7 @@ const RESERVED_MEMORY_SHARE = 0.1;
 /**
  * Returns a message if a master is too full for sample traffic, which in time fills the whole replication backlog.
  * @param incomingBytes bytes that are about to be written
- * @throws NoRoute, NoReply, ServerError, Failure
+ * @throws NoRouteError, NoReplyError, ServerError, Failure
  */
 export async function findMemoryShortage(
   router: KeyRouter,

@@ -361,14 +361,14 @@ export class CheckTranscript {
     return this.#batches.flat();
   }
 
-  /** @throws NoRoute, NoReply, ServerError */
+  /** @throws NoRouteError, NoReplyError, ServerError */
   async run(node: NodeHandle, command: readonly string[]): Promise<RedisReply> {
     const [reply] = await this.batch(node, [command]);
     if (reply instanceof ServerError) throw reply;
     return reply ?? null;
   }
 
-  /** @param commandsToRecord the commands whose replies matter to the check @throws NoRoute, NoReply */
+  /** @param commandsToRecord the commands whose replies matter to the check @throws NoRouteError, NoReplyError */
   async batch(
     { name, connection }: NodeHandle,
     commands: readonly (readonly string[])[],

@@ -58,7 +58,7 @@ export function writePauseStrategyFor(
 /**
  * Pauses writes on a master.
  * @param durationMs the time after which the pause expires by itself
- * @throws NoRoute, NoReply, ServerError; writes are then not paused, or the pause expires by itself
+ * @throws NoRouteError, NoReplyError, ServerError; writes are then not paused, or the pause expires by itself
  */
 export async function pauseWrites(
   master: PausedMaster,

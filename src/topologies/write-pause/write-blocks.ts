@@ -131,7 +131,7 @@ class WriteBlock {
     return this.#mayHaveAcceptedWrites || isOverdue;
   }
 
-  /** @returns false if the node takes no writes anyway @throws Failure, NoRoute, NoReply, ServerError */
+  /** @returns false if the node takes no writes anyway @throws Failure, NoRouteError, NoReplyError, ServerError */
   async begin(): Promise<boolean> {
     const { monitor } = this.scope;
     const { node } = this;

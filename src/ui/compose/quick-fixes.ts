@@ -30,7 +30,7 @@ export const FIX_ALL_KIND = CodeActionKind.SourceFixAll.append('redisTopologyLab
 /** The edit that a code action has offered, with the files as it would leave them. */
 export type OfferedEdit = { readonly files: readonly PatchedFile[] } & (
   | { readonly kind: 'all' }
-  /** `savingFileKey` is the {@link fileKey} of the file whose saving has requested the edit. */
+  /** `saving` is the {@link fileUriKey} of the file whose saving has requested the edit. */
   | { readonly kind: 'safe'; readonly saving?: string | undefined }
   | { readonly kind: 'patch'; readonly topologyId: string; readonly diff: string }
   | { readonly kind: 'one' | 'accept'; readonly problemId: string }

@@ -44,7 +44,7 @@ type EngineIndependentContext = Omit<
   'monitor' | 'activity' | 'diagnostics' | 'contextForEngineOf'
 >;
 
-/** Creates the context for one engine. Its `forEngineOf` returns the contexts of the other engines. */
+/** Creates the context for one engine. Its `contextForEngineOf` returns the contexts of the other engines. */
 export function createCommandContext(
   session: EngineSession,
   shared: EngineIndependentContext,

@@ -12,7 +12,11 @@ const nonPodmanEngines = new WeakSet<Engine>();
 
 /** Whether the engine is Podman. Call it within a request. */
 export async function isPodman(engine: Engine, abortSignal: AbortSignal): Promise<boolean> {
-  if (engine.endpoint.swarmCandidates || engine.dockerVersion !== undefined || nonPodmanEngines.has(engine))
+  if (
+    engine.endpoint.swarmCandidates ||
+    engine.standaloneDockerVersion !== undefined ||
+    nonPodmanEngines.has(engine)
+  )
     return false;
   const ping = { method: 'GET', path: '/_ping', isStream: true, statusCodes: { 200: true }, abortSignal };
   // A proxy may pass on only some requests. Docker's API works with every engine.

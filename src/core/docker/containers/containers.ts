@@ -68,7 +68,7 @@ export async function createContainer(
   const volume = options.volume?.labels && options.volume;
   // Podman drops the labels of a volume that it creates along with a container, and the volume is
   // found again by its labels.
-  if (volume && engine.dockerVersion === undefined)
+  if (volume && engine.standaloneDockerVersion === undefined)
     await createVolume(engine, { name: volume.name, labels: volume.labels ?? {} }, signal);
   const id = await requestCreateContainer(
     engine,

@@ -125,7 +125,7 @@ export async function createTopologyNetwork(
   options: NetworkOptions,
   signal?: AbortSignal,
 ): Promise<TopologyNetwork> {
-  if ((engine.dockerVersion ?? 0) >= MIN_DOCKER_FOR_AUTO_SUBNET) {
+  if ((engine.standaloneDockerVersion ?? 0) >= MIN_DOCKER_FOR_AUTO_SUBNET) {
     const id = await createNetwork(engine, options);
     try {
       return { ...(await readNetworkAddresses(engine, id, signal)), name: options.name };

@@ -13,10 +13,10 @@ export interface RunMarkerContainer {
 
 /** The pins of all runs, by the id of their topology. @throws Failure */
 export async function readRunMarkerContainers(engine: Engine): Promise<Map<string, RunMarkerContainer>> {
-  const rows = await listHelperContainers(engine, LABEL.temporary);
+  const rows = await listHelperContainers(engine, LABEL.pinnedTopology);
   return new Map(
     rows.map((row) => [
-      row.rawLabels[LABEL.temporary] ?? '',
+      row.rawLabels[LABEL.pinnedTopology] ?? '',
       { containerId: row.facts.id, state: pinStateOf(row) },
     ]),
   );

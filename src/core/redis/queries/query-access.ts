@@ -74,7 +74,7 @@ const ACL_CATEGORIES_INDEX = 6;
 /**
  * The commands that restricted users may not run. Undefined if the server does not say.
  * @param version the server's `redis_version`, which is 7.2.4 for Valkey
- * @throws NoRoute, NoReply
+ * @throws NoRouteError, NoReplyError
  */
 export async function queryDeniedCommands(
   connection: NodeConnection,
@@ -127,7 +127,7 @@ export async function queryDeniedCommands(
   return deniedByUser.every((one) => one !== undefined) ? deniedByUser : undefined;
 }
 
-/** The commands for failovers that rename-command has removed; undefined if it does not say. @throws NoRoute, NoReply */
+/** The commands for failovers that rename-command has removed; undefined if it does not say. @throws NoRouteError, NoReplyError */
 export async function queryDisabledFailoverCommands(
   connection: NodeConnection,
 ): Promise<string[] | undefined> {
@@ -142,7 +142,7 @@ const PAUSE_PROBE_TIMEOUT_MS = 300;
  * Whether a master holds back writes, which Redis reports nowhere. PFCOUNT of a missing key changes nothing, but is held
  * back like a write, so it gets a connection of its own.
  * @param key a key that does not exist, in one of the master's slots
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function areWritesPaused(
   sharedConnection: NodeConnection,

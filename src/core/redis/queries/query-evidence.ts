@@ -60,7 +60,7 @@ interface DataNodeReplies extends ServerEvidence, DataNodeEvidence {
   readonly counters: ReplicationCounters;
 }
 
-/** A data node's configuration and counters, without secrets. @throws NoRoute, NoReply, ServerError */
+/** A data node's configuration and counters, without secrets. @throws NoRouteError, NoReplyError, ServerError */
 export async function queryDataEvidence(
   connection: NodeConnection,
   now: () => number,
@@ -172,7 +172,7 @@ interface SentinelReplies extends AccessEvidence, SentinelEvidence {
   readonly configFile: string;
 }
 
-/** The masters a sentinel monitors, with their names and timeouts. @throws NoRoute, NoReply, ServerError */
+/** The masters a sentinel monitors, with their names and timeouts. @throws NoRouteError, NoReplyError, ServerError */
 export async function querySentinelEvidence(connection: NodeConnection): Promise<SentinelReplies> {
   const [info, masters, acl, aclLog] = await connection.runAllSettled([
     ['INFO'],
@@ -200,7 +200,7 @@ export async function querySentinelEvidence(connection: NodeConnection): Promise
   };
 }
 
-/** Whether a sentinel resolves host names without announcing them, or refuses to say. @throws NoRoute, NoReply */
+/** Whether a sentinel resolves host names without announcing them, or refuses to say. @throws NoRouteError, NoReplyError */
 export async function queryMayHideHostnames(connection: NodeConnection): Promise<boolean> {
   const [reply] = await connection.runAllSettled([['SENTINEL', 'CONFIG', 'GET', '*-hostnames']]);
   // Sentinels before 6.2 lack this command, and keep only the address of a name.
@@ -209,7 +209,7 @@ export async function queryMayHideHostnames(connection: NodeConnection): Promise
   return fields?.get('resolve-hostnames') !== 'no' && fields?.get('announce-hostnames') !== 'yes';
 }
 
-/** How many keys a cluster node holds in each of the slots. Empty slots are omitted. @throws NoRoute, NoReply */
+/** How many keys a cluster node holds in each of the slots. Empty slots are omitted. @throws NoRouteError, NoReplyError */
 export async function querySlotKeyCounts(
   connection: NodeConnection,
   slots: readonly number[],
@@ -225,7 +225,7 @@ export type SlotKeyCountsByDatabase = ReadonlyMap<number, readonly number[]>;
 /**
  * Counts the keys that a cluster node has in slots, whether it owns them or not. CLUSTER COUNTKEYSINSLOT only counts
  * those in the selected database, and a cluster of Valkey 9 can have several (cluster-databases).
- * @throws NoRoute, NoReply, ServerError
+ * @throws NoRouteError, NoReplyError, ServerError
  */
 export async function countSlotKeysByDatabase(
   connection: NodeConnection,

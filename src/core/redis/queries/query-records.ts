@@ -57,7 +57,7 @@ export function misdirectedCommandCountsIn(
 
 /**
  * The users as which sentinels are connected to a server. Undefined if it does not say.
- * @throws NoRoute, NoReply
+ * @throws NoRouteError, NoReplyError
  */
 export async function querySentinelUsers(
   connection: NodeConnection,

@@ -28,7 +28,7 @@ const SLOT_STATS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', String(SLOT_COUN
 /**
  * The keys that a cluster master has in slots which it neither owns nor imports. Only counters are read, so the cost does
  * not depend on the number of keys.
- * @throws NoRoute, NoReply
+ * @throws NoRouteError, NoReplyError
  */
 export async function queryStrandedKeys(connection: NodeConnection): Promise<KeysOutsideOwnSlots> {
   try {

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { readLogTail } from '../../../core/docker/containers/logs';
 import { readContainerFile } from '../../../core/docker/files/files';
 import { claimedSlotsOf } from '../../../core/model/cluster-facts';
-import { requireTopologyExists, warnOnError } from '../../../core/model/failure';
+import { requireDefined, requireTopologyExists, warnOnError } from '../../../core/model/failure';
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
@@ -128,7 +128,7 @@ class EvidenceProbes {
 
   /**
    * Returns no replies unless they bear out what the report says of them.
-   * @throws Failure, NoRoute, NoReply, Cancelled
+   * @throws Failure, NoRouteError, NoReplyError, Cancelled
    */
   async probe(id: ExerciseEvidenceId): Promise<RecordedReply[]> {
     const masters = mastersOf(this.topology);
@@ -265,7 +265,7 @@ class EvidenceProbes {
   async #query(nodes: readonly NodeSnapshot[], line: string, keptLines = /(?:)/): Promise<RecordedReply[]> {
     using clients = new ExerciseConnections(this.monitor, timeLimits.reply, NEVER_ABORTED);
     const responses = await awaitAllThenThrow(
-      nodes.map((node) => clients.send(node, requireTopologyExists(splitCommandLine(line)))),
+      nodes.map((node) => clients.send(node, requireDefined(splitCommandLine(line)))),
     );
     return responses.map(({ recordedReply: seen }) =>
       truncateRecordedReply({ ...seen, reply: seen.reply.filter((one) => keptLines.test(one)) }),

@@ -30,7 +30,7 @@ const REJECTED_COMMAND_PATTERN =
 /**
  * How many commands of its master or its append-only file a server has failed to run since it started. It goes on after
  * each, and its offset and link look as if nothing had happened.
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function countRejectedCommands(
   monitor: RedisServerAccess,
@@ -44,7 +44,7 @@ export async function countRejectedCommands(
  * The server's message about the last command that it rejected; undefined if there is none. Its log still has it after
  * CONFIG RESETSTAT.
  * @param containerId by default the one in the snapshot
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 export async function readLastRejectedCommandError(
   monitor: ServerAndContainerAccess,

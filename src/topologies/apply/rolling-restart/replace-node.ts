@@ -10,7 +10,7 @@ import {
   causeOptionsOf,
   errorMessage,
   Failure,
-  requireTopologyExists,
+  requireDefined,
   warnOnError,
 } from '../../../core/model/failure';
 import { LockLostFailure, NEVER_ABORTED } from '../../../core/model/operation-context';
@@ -46,7 +46,7 @@ export async function replaceNodeContainer(
   const engine = await monitor.connect();
   const shutdownRemarks: Remark[] = [];
   let createdReplacement: ContainerReplacement | undefined;
-  const requireReplacement = (): ContainerReplacement => requireTopologyExists(createdReplacement);
+  const requireReplacement = (): ContainerReplacement => requireDefined(createdReplacement);
   const replacedNode = { monitor, topology, node };
   const steps = {
     async stop(beforeStop: () => Promise<void>): Promise<void> {
@@ -212,7 +212,7 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
 /**
  * Gives a restarted server the role that it had. It starts with the role in its command or file, which may be from
  * before a failover.
- * @throws Failure, NoRoute, NoReply, ServerError
+ * @throws Failure, NoRouteError, NoReplyError, ServerError
  */
 async function restoreRole(
   replacedNode: ReplacedNode,

@@ -40,7 +40,7 @@ export interface ClientLockoutPlan {
   readonly losses: readonly Text[];
 }
 
-/** Changes nothing. @throws NoRoute, NoReply */
+/** Changes nothing. @throws NoRouteError, NoReplyError */
 export async function planClientLockout(
   monitor: RedisServerAccess,
   topology: TopologySnapshot,
@@ -85,7 +85,7 @@ type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<ClientLoc
  * Runs `action` while only the connections of the restore's target can read or write. If this process dies, a note lets
  * the next command end that.
  * @returns its result, and a sentence for each node that may still refuse clients
- * @throws what `action` throws; Failure, NoRoute, NoReply
+ * @throws what `action` throws; Failure, NoRouteError, NoReplyError
  */
 export async function withClientsLockedOut<T>(
   { monitor, target, operation }: RestoreScope,

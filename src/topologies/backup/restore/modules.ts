@@ -6,7 +6,7 @@ export interface LoadedModule {
   readonly loadArgs: readonly string[];
 }
 
-/** The modules that a server has loaded. @throws NoRoute, NoReply */
+/** The modules that a server has loaded. @throws NoRouteError, NoReplyError */
 export async function readLoadedModules(server: ConnectedServer): Promise<LoadedModule[]> {
   const [reply] = await tryInDatabase(server, 0, [['MODULE', 'LIST']]);
   return replyItems(reply).map((module) => {

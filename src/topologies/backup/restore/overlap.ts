@@ -110,7 +110,7 @@ function describeOverlap(
   };
 }
 
-/** The slots of other masters in which a cluster master may have keys. @throws NoRoute, NoReply */
+/** The slots of other masters in which a cluster master may have keys. @throws NoRouteError, NoReplyError */
 export async function findUnownedSlotsWithKeys(
   monitor: RedisServerAccess,
   master: NodeSnapshot,

@@ -55,7 +55,7 @@ const REQUIRED_COMMANDS = [
 /**
  * Changes nothing.
  * @returns what each master loads, or for the log, why keys have to be copied
- * @throws Failure, Cancelled, NoRoute, NoReply
+ * @throws Failure, Cancelled, NoRouteError, NoReplyError
  */
 export async function planRdbLoading(
   { monitor, target }: RestoreScope,

@@ -25,7 +25,7 @@ export interface RestoreTarget {
   readonly topology: TopologySnapshot;
   readonly masters: readonly [RestoreTargetMaster, ...RestoreTargetMaster[]];
   masterOfKey(key: Buffer | ByteString): RestoreTargetMaster;
-  /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRoute, NoReply */
+  /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRouteError, NoReplyError */
   logIn(login: Login & { readonly user: string }): Promise<void>;
   /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
   connect(node: NodeSnapshot): NodeConnection;

@@ -37,7 +37,7 @@ const ofNode = buildNodeLabels(node);
 const images: Record<string, Record<string, string>> = {
   plain: {},
   committed: { ...ofNode, mine: 'yes' },
-  posing: { [LABEL.held]: 'yes', [LABEL.temporary]: node.topology, [LABEL.drill]: '{}' },
+  posing: { [LABEL.held]: 'yes', [LABEL.pinnedTopology]: node.topology, [LABEL.drill]: '{}' },
 };
 
 const container = (Id: string, ImageID: string, Labels: Record<string, string>) => ({
@@ -50,7 +50,7 @@ const BEHIND_MS = 3_600_000;
 
 /** What represents a process that uses a temporary topology. */
 const guard = (id: string, ageMs: number, State: string, Status: string) => ({
-  ...container(id, 'posing', { [LABEL.held]: id, [LABEL.temporary]: `of ${id}` }),
+  ...container(id, 'posing', { [LABEL.held]: id, [LABEL.pinnedTopology]: `of ${id}` }),
   ...{ State, Status, Created: (Date.now() - BEHIND_MS - ageMs) / 1000 },
 });
 

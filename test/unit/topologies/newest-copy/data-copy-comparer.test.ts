@@ -37,7 +37,7 @@ test('of two generated copies, at most one is ahead of the other', () => {
   for (let round = 0; round < 20_000; round++) {
     const [a, b] = [member('a', 'b'), member('b', 'a')];
     const answers = new Map<string, DataComparisonResult>();
-    for (const about of ['equal', 'commands', 'keys'] as const) {
+    for (const about of ['equal', 'containsAofTail', 'containsAllKeys'] as const) {
       answers.set(shardFactRequestKey({ aspect: about, node: 'a', otherNode: 'b' }), pick(true, false));
       answers.set(shardFactRequestKey({ aspect: about, node: 'b', otherNode: 'a' }), pick(true, false));
     }

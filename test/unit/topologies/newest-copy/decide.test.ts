@@ -66,7 +66,10 @@ function outcomeIf(
     if (!('factRequest' in decision))
       return [...decision.losses, ...decision.steps].map((one) => `${one.kind} ${one.node}`);
     const key = shardFactRequestKey(decision.factRequest);
-    answers.set(key, found.includes(`${key}: alike`) ? 'alike' : found.includes(key));
+    answers.set(
+      key,
+      found.includes(`${key}: equalAsFarAsComparable`) ? 'equalAsFarAsComparable' : found.includes(key),
+    );
   }
 }
 
@@ -110,14 +113,16 @@ const stopped = (more: Partial<DataCopy> = {}): Partial<ShardMember> => ({
 });
 
 test('a hint lets no copy go without a backup, but equal contents do', () => {
-  const hinted = ['keys m r', 'commands m r', 'commands r m'];
+  const hinted = ['containsAllKeys m r', 'containsAofTail m r', 'containsAofTail r m'];
   expect(outcomeIf(hinted, 'start', 'r', master(), replica(stopped()))).toEqual(['backUp r']);
   expect(outcomeIf(['equal m r'], 'start', 'r', master(), replica(stopped()))).toEqual([]);
 });
 
 test('without a proof, a replica waits for the last master, unless their contents are equal', () => {
   const members = [master({ ...stopped(), exitedAsMasterAt: 1 }), replica(stopped())];
-  expect(outcomeIf(['keys r m', 'commands r m'], 'start', 'r', ...members)).toEqual(['hold r']);
+  expect(outcomeIf(['containsAllKeys r m', 'containsAofTail r m'], 'start', 'r', ...members)).toEqual([
+    'hold r',
+  ]);
   expect(outcomeIf(['equal m r'], 'start', 'r', ...members)).toEqual([]);
 });
 
@@ -139,7 +144,7 @@ test.each([
   const running = replica({
     dataCopy: { ...copy('data'), recencyHints: { ...file, lastMasterContactAt: linkedUntil } },
   });
-  expect(outcomeIf(['commands r m'], 'start', 'm', killed, running)).toEqual(steps);
+  expect(outcomeIf(['containsAofTail r m'], 'start', 'm', killed, running)).toEqual(steps);
 });
 
 test('a killed master’s file with a later time goes on, unless a replica has more of its commands', () => {
@@ -153,9 +158,9 @@ test('a killed master’s file with a later time goes on, unless a replica has m
     dataCopy: { ...copy('data'), recencyHints: { ...file, changedAt: 9000, lastMasterContactAt: 9000 } },
   });
   const start = (...found: string[]) => outcomeIf(found, 'start', 'm', killed, running);
-  expect(start('commands r m')).toEqual(['backUp m', 'promote r', 'follow m']);
-  expect(start('commands m r')).toEqual(['backUp r']);
-  expect(start('commands m r', 'commands r m')).toEqual(['backUp r']);
+  expect(start('containsAofTail r m')).toEqual(['backUp m', 'promote r', 'follow m']);
+  expect(start('containsAofTail m r')).toEqual(['backUp r']);
+  expect(start('containsAofTail m r', 'containsAofTail r m')).toEqual(['backUp r']);
   expect(start()).toEqual(['backUp r']);
 });
 
@@ -182,7 +187,7 @@ test('contents that cannot be compared completely prove nothing, and refuse no s
   const behind = master({ dataCopy: { ...copy('data'), reaches: position(7), endsAt: position(7) } });
   const ahead = replica(stopped({ reaches: position(21), endsAt: position(21) }));
   expect(outcome('start', 'r', behind, ahead)).toEqual(['overwritten r']);
-  expect(outcomeIf(['equal m r: alike'], 'start', 'r', behind, ahead)).toEqual(['backUp r']);
+  expect(outcomeIf(['equal m r: equalAsFarAsComparable'], 'start', 'r', behind, ahead)).toEqual(['backUp r']);
 });
 
 test('a node with only an unknown module is backed up before its memory goes', () => {

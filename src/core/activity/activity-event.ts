@@ -101,7 +101,7 @@ export interface ActivityEvent
    * machine, where `silence` stands for reports that its nodes do not respond.
    */
   readonly actionsShownAsSteps?: readonly (ContainerAction | 'silence')[];
-  /** Only needed if it does not follow from `stepActions`. With `slots`, slots that change owner become steps. */
+  /** Only needed if it does not follow from `actionsShownAsSteps`. With `slots`, slots that change owner become steps. */
   readonly topic?: ActivityIconKind;
 }
 

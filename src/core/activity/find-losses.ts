@@ -10,7 +10,11 @@ import {
   findDiscardedRanges,
   wasLinkAliveUntilLost,
 } from '../model/losses/discarded-ranges';
-import { lossesAfterRestart, type RestartRollback, rollbacksIn } from '../model/losses/restarted-masters';
+import {
+  lossesOfRestartedCutOffMasters,
+  type RestartRollback,
+  rollbacksIn,
+} from '../model/losses/restarted-masters';
 import { findReturnedMasters, isRollbackUndoneBySuccessor } from '../model/losses/returned-masters';
 import { lossesToUnrelatedMasters } from '../model/losses/unrelated-masters';
 import { type InfoFields, parseInfo, serverStartTimeOf } from '../model/parse/info';
@@ -78,7 +82,7 @@ export async function findDataLosses(
     );
   }
   const explainedStreams = ranges.map(({ end }) => end.replicationId);
-  const partitionLosses = lossesAfterRestart(topology, logs, explainedStreams, source.now());
+  const partitionLosses = lossesOfRestartedCutOffMasters(topology, logs, explainedStreams, source.now());
   const unrelatedLosses = lossesToUnrelatedMasters(
     topology,
     logs,

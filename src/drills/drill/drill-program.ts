@@ -112,12 +112,14 @@ export async function withWorkingProgram<T>(
   let wasCanceled = false;
   const addProgramRun: ProgramRunAttacher = async (result) => {
     wasCanceled = scope.signal.aborted;
-    const earlyRecoverySignal = result.demotedEarly ? AbortSignal.any([scope.signal, exited]) : undefined;
+    const cancelWaitAfterEarlyDemotion = result.demotedEarly
+      ? AbortSignal.any([scope.signal, exited])
+      : undefined;
     const { at, lastedMs } = result;
     const hasHung = lastedMs !== undefined && result.programs?.some(({ hung }) => hung);
     const requests = wasCanceled
       ? undefined
-      : await requestLoad?.finish(at, earlyRecoverySignal, hasHung ? at + lastedMs : undefined);
+      : await requestLoad?.finish(at, cancelWaitAfterEarlyDemotion, hasHung ? at + lastedMs : undefined);
     const exitCode = exited.aborted ? Number(exited.reason) : undefined;
     const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
     const withRequests = (impact: ClientProgramImpact): ClientProgramImpact =>

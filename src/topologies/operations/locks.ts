@@ -23,7 +23,7 @@ const LOCK_RETRY_DELAY_MS = 200;
 type OperationCallback<O, T> = (operation: O) => Promise<T>;
 
 /**
- * Runs `action` with the lock, without it, or with the means to get it later, as the option `exclusive` says.
+ * Runs `action` with the lock, without it, or with the means to get it later, as the option `takesLock` says.
  * @throws TopologyBusyFailure; what `action` throws
  */
 export function runWithLockMode<O extends OperationContext, T>(

@@ -8,7 +8,7 @@ import type { ReplicationLogs } from './replication-log';
  * a master has forgotten its stream, so only the record of the partition links its log to the writes that it had.
  * @param explainedStreams the replication ids of the streams whose ends the logs explain by themselves
  */
-export function lossesAfterRestart(
+export function lossesOfRestartedCutOffMasters(
   topology: TopologySnapshot,
   logs: ReplicationLogs,
   explainedStreams: readonly string[],

@@ -29,7 +29,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const GOOD_REQUESTS_TO_RECOVER = 4;
 
 /** The time that an early demotion of the old master takes from a server's time to recover. */
-const EARLY_DEMOTION_GRACE_MS = 10_000;
+const WAIT_AFTER_EARLY_DEMOTION_MS = 10_000;
 
 /** Undefined unless it is an http or https URL without a login. */
 export function parseRequestUrl(input: string): URL | undefined {
@@ -135,26 +135,26 @@ export class HttpLoadGenerator {
   /**
    * Sends enough further requests to show a recovery, and waits for the answers.
    * @param since earlier requests do not count, ms since 1970
-   * @param earlyRecoverySignal given if the topology has recovered early, and out of the server's sight. The latest
+   * @param cancelWaitAfterEarlyDemotion given if the topology has recovered early, and out of the server's sight. The latest
    * requests are then proof enough. If they are not, the server gets the time that was saved, unless this is aborted
-   * @param hungUntil when the fault was undone, if a program had not moved by then, ms since 1970
+   * @param programHungUntil when the fault was undone, if a program had not moved by then, ms since 1970
    */
   async finish(
     since: number,
-    earlyRecoverySignal?: AbortSignal,
-    hungUntil?: number,
+    cancelWaitAfterEarlyDemotion?: AbortSignal,
+    programHungUntil?: number,
   ): Promise<HttpRequestReport> {
     const latestRequests = this.#requests.slice(-GOOD_REQUESTS_TO_RECOVER);
-    if (!earlyRecoverySignal || !(await Promise.all(latestRequests)).every(isAnsweredInTime)) {
-      await waitWhile(() => earlyRecoverySignal?.aborted === false, {
-        timeoutMs: EARLY_DEMOTION_GRACE_MS,
+    if (!cancelWaitAfterEarlyDemotion || !(await Promise.all(latestRequests)).every(isAnsweredInTime)) {
+      await waitWhile(() => cancelWaitAfterEarlyDemotion?.aborted === false, {
+        timeoutMs: WAIT_AFTER_EARLY_DEMOTION_MS,
         intervalMs: POLL_INTERVAL_MS,
       });
       await sleep((GOOD_REQUESTS_TO_RECOVER + 1) * this.#intervalMs);
     }
     clearInterval(this.#timer);
     const requests = (await Promise.all(this.#requests)).filter(({ endedAt }) => endedAt >= since);
-    const isHung = hungUntil !== undefined && requestsFailedUntil(requests, hungUntil);
+    const isHung = programHungUntil !== undefined && requestsFailedUntil(requests, programHungUntil);
     return {
       url: this.#label,
       summary: { ...summarizeRequests(requests), ...(isHung && { hung: true }) },

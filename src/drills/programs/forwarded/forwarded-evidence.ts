@@ -1,10 +1,10 @@
 import type { ClientBehavior, ClientProgramImpact } from '../../../core/model/observed/program-impact';
 import { LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
 import type { NewWorkloadError, ProgramEvidence, ProgramWorkloadState, WorkloadEvidence } from '../evidence';
-import { formatCommandPattern, type PatternTracker } from '../workloads/pattern-trackers';
+import { formatCommandPattern, type KeyPatternTracker } from '../workloads/pattern-trackers';
 import { isServerStateError, isTransientFailoverError } from '../workloads/reply-stats';
 import type { Workload } from '../workloads/workload';
-import { AbandonedConnection, LostWriteCounts } from './forwarded-losses';
+import { ConnectionStalledOnOldMaster, LostWriteCounts } from './forwarded-losses';
 import {
   baseTrackerEvidence,
   findOverdueWaits,
@@ -30,7 +30,7 @@ export function endFaultForPrograms(trafficLog: TrafficLog, now: number, hadTime
       const waits = findOverdueWaits(view, connection);
       if (!waits[0]?.continuesOnOtherConnections) continue;
       const wasShortLived = waits[0].since - connection.firstUsedAt < LATE_REPLY_TOLERANCE_MS;
-      connection.abandonment = new AbandonedConnection(
+      connection.abandonment = new ConnectionStalledOnOldMaster(
         waits,
         connection.isReadingPaused === true,
         wasShortLived,
@@ -153,7 +153,7 @@ function programStateOf(view: ProgramTrafficView): ProgramWorkloadState {
 function workloadEvidence(
   view: ProgramTrafficView,
   workload: Workload,
-  regularTrackers: readonly PatternTracker[],
+  regularTrackers: readonly KeyPatternTracker[],
 ): WorkloadEvidence {
   const { trafficLog, program, now } = view;
   const { recoveredAt } = trafficLog;
@@ -218,7 +218,7 @@ function workloadErrorOf(
 /** The evidence for one command and key pattern; undefined if that is new since the fault, and gets no errors. */
 function trackerEvidence(
   view: ProgramTrafficView,
-  tracker: PatternTracker,
+  tracker: KeyPatternTracker,
   isBlocked: boolean,
 ): WorkloadEvidence | undefined {
   const { trafficLog, program, now } = view;

@@ -113,7 +113,7 @@ const BACKLOG_DURATION_MS = 1000;
  * elsewhere. Either the client had given up on them, or a task of the program hung there. Only the program's behavior
  * after the late replies tells which. Times are in ms since 1970.
  */
-export class AbandonedConnection {
+export class ConnectionStalledOnOldMaster {
   /** Whether the program turned out to have been waiting on it. */
   wasProgramWaiting = false;
   #answeredAt: number | undefined;

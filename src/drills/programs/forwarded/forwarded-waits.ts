@@ -1,7 +1,7 @@
 import { type ForwardedCommand, LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
 import type { WaitingCommand, WorkloadEvidence } from '../evidence';
 import { SUBSCRIBE_COMMAND_KIND } from '../workloads/command-kinds';
-import { formatCommandPattern, type PatternTracker } from '../workloads/pattern-trackers';
+import { formatCommandPattern, type KeyPatternTracker } from '../workloads/pattern-trackers';
 import type { Workload } from '../workloads/workload';
 import { connectionLibraryOf, type ProgramTraffic, type TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
@@ -31,7 +31,7 @@ export interface ProgramTrafficView {
  */
 export function baseTrackerEvidence(
   { trafficLog: log, program, now }: ProgramTrafficView,
-  tracker: PatternTracker,
+  tracker: KeyPatternTracker,
 ): WorkloadEvidence {
   const hasFewerConnections =
     tracker.connectionsBeforeFault > 1 &&
@@ -111,7 +111,7 @@ const waitFieldsOf = ({
 /** Whether other work that shared a connection with this tracker's command has reached the new master. */
 export const hasSiblingCommandReachedNewMaster = (
   { recoveredAt }: TrafficLog,
-  tracker: PatternTracker,
+  tracker: KeyPatternTracker,
 ): boolean =>
   tracker.kind === 'command' &&
   [...tracker.trackersOnSameConnection.keys()].some(

@@ -8,9 +8,9 @@ import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedConnectionInfo } from '../../forwarder/exchange';
 import type { ProgramWorkloadState } from '../evidence';
 import { programIdentityKey, programIdentityOf } from '../program-identity';
-import { type PatternTracker, PatternTrackerSet } from '../workloads/pattern-trackers';
+import { type KeyPatternTracker, PatternTrackerSet } from '../workloads/pattern-trackers';
 import type { Workload } from '../workloads/workload';
-import type { AbandonedConnection, ConnectionLostWrites } from './forwarded-losses';
+import type { ConnectionLostWrites, ConnectionStalledOnOldMaster } from './forwarded-losses';
 import { LibraryUsageTracker } from './library-usage';
 import { ProgramSilenceTracker } from './program-pace';
 import { type ConnectionSubscriptions, SubscribedChannels } from './subscribed-channels';
@@ -29,7 +29,7 @@ export class ProgramTraffic {
   readonly lostWritesByConnection = new Map<TrafficConnection, ConnectionLostWrites>();
   /** The program's state when its time to move was up, and the connections that it seemed to have abandoned by then. */
   stateAtFaultEnd: ProgramWorkloadState | undefined;
-  abandonedConnections: AbandonedConnection[] = [];
+  abandonedConnections: ConnectionStalledOnOldMaster[] = [];
   behavior: ClientBehavior = {};
   /** The program's open connections that have done work, and the most at a time. */
   readonly connections = new Set<TrafficConnection>();
@@ -61,7 +61,7 @@ export class TrafficConnection implements ForwardedConnectionInfo {
     | (Pick<ForwardedCommand, 'name' | 'isBlocking'> & { readonly workloadsByKey: ProgramWorkload })
     | undefined;
   /** When the connection last sent each tracked command, ms since 1970. */
-  readonly lastSentAtByTracker = new Map<PatternTracker, number>();
+  readonly lastSentAtByTracker = new Map<KeyPatternTracker, number>();
   /** When it was first and last given work, ms since 1970. */
   firstUsedAt = 0;
   lastUsedAt = 0;
@@ -81,7 +81,7 @@ export class TrafficConnection implements ForwardedConnectionInfo {
   isServerGone?: boolean;
   serverGoneAt?: number;
   isReadingPaused?: boolean;
-  abandonment?: AbandonedConnection | undefined;
+  abandonment?: ConnectionStalledOnOldMaster | undefined;
   /** When the client closed the connection, ms since 1970. */
   clientClosedAt?: number;
 

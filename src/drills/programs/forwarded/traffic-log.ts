@@ -6,7 +6,7 @@ import type { ForwardedCommand } from '../../forwarder/exchange';
 import { ClientBehaviorTracker } from '../client-behavior';
 import { RedisLockDetector } from '../locks/lock-log';
 import { CommandClassifier, SUBSCRIBE_COMMAND_KIND } from '../workloads/command-kinds';
-import type { PatternTracker } from '../workloads/pattern-trackers';
+import type { KeyPatternTracker } from '../workloads/pattern-trackers';
 import { Workload } from '../workloads/workload';
 import {
   type ProgramNaming,
@@ -190,7 +190,7 @@ export class TrafficLog {
   }
 
   /** Undefined if the command is no work, or a subscription. */
-  trackerOf(connection: TrafficConnection, command: ForwardedCommand): PatternTracker | undefined {
+  trackerOf(connection: TrafficConnection, command: ForwardedCommand): KeyPatternTracker | undefined {
     const programWorkload = this.programWorkloadOf(connection, command);
     if (!programWorkload || programWorkload.workload.kind === SUBSCRIBE_COMMAND_KIND) return undefined;
     return programWorkload.program.patternTrackers.trackerFor(

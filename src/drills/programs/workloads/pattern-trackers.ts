@@ -39,9 +39,9 @@ export const formatCommandPattern = ({ name, key }: Pick<ForwardedCommand, 'name
   ].join(' ');
 
 /** Tracks one command with one key pattern, such as `GET user:*`. */
-export class PatternTracker extends CommandTracker {
+export class KeyPatternTracker extends CommandTracker {
   /** The trackers of all commands on the connection that last sent this one. */
-  trackersOnSameConnection: ReadonlyMap<PatternTracker, number> = new Map();
+  trackersOnSameConnection: ReadonlyMap<KeyPatternTracker, number> = new Map();
   /** How many connections carried the command when the fault began. */
   connectionsBeforeFault = 0;
   /** Whether the command has only ever written what a read had missed, and so ends when its cache is warm. */
@@ -60,9 +60,9 @@ export class PatternTracker extends CommandTracker {
 
 /** The trackers with one command, database and key prefix, on one shard. */
 interface TrackerGroup {
-  readonly patterns: Map<string, PatternTracker>;
+  readonly patterns: Map<string, KeyPatternTracker>;
   /** Tracks together all patterns of the group that are too rare by themselves, such as those of random session keys. */
-  readonly catchAll: PatternTracker;
+  readonly catchAll: KeyPatternTracker;
   prunedAt: number;
 }
 
@@ -90,7 +90,7 @@ export class PatternTrackerSet {
    * The trackers that are judged. If a group has many rare patterns, its catch-all stands for them, so that no single
    * key is named.
    */
-  get all(): PatternTracker[] {
+  get all(): KeyPatternTracker[] {
     return [...this.#groups.values()].flatMap(({ patterns, catchAll }) => {
       const regular = [...patterns.values()].filter(({ baseline }) => baseline);
       const hasFewRare = patterns.size - regular.length <= MIN_REGULAR_BURSTS && !catchAll.baseline;
@@ -145,7 +145,7 @@ export class PatternTrackerSet {
   }
 
   /** The tracker by which a command is judged: that of its key pattern, or its group's catch-all. */
-  trackerFor(command: ForwardedCommand, workload: Workload, database: number): PatternTracker {
+  trackerFor(command: ForwardedCommand, workload: Workload, database: number): KeyPatternTracker {
     const [patternTracker, catchAll] = this.#findTrackers(command, workload, database);
     return !patternTracker.baseline && catchAll.baseline ? catchAll : patternTracker;
   }
@@ -166,7 +166,7 @@ export class PatternTrackerSet {
     { node, database }: { readonly node: string; readonly database: number },
     recoveredAt: number,
     nodeMisses?: number,
-  ): PatternTracker[] {
+  ): KeyPatternTracker[] {
     const [patternTracker, catchAll] = this.#findTrackers(command, workload, database);
     const at = workload.blocksOrSubscribes ? repliedAt : command.sentAt;
     this.firstServedAt = Math.min(this.firstServedAt, at);
@@ -191,7 +191,7 @@ export class PatternTrackerSet {
    * Whether a command that has not come back is still needed. It is not if its cache is warm, or if the program has
    * gone on to other keys with the same prefix, as with sessions or a key for each minute.
    */
-  mustResume(tracker: PatternTracker, recoveredAt: number): boolean | 'perhaps' {
+  mustResume(tracker: KeyPatternTracker, recoveredAt: number): boolean | 'perhaps' {
     if (tracker.onlyFillsCache)
       return (this.#unfilledMissesByPattern.get(tracker.pattern) ?? 0) >= MIN_REGULAR_BURSTS && 'perhaps';
     const samePrefixTrackers = [...this.#groups.values()]
@@ -219,7 +219,7 @@ export class PatternTrackerSet {
     return recovery;
   }
 
-  #trackCacheMisses(patternTracker: PatternTracker, catchAll: PatternTracker, isEmpty: boolean): void {
+  #trackCacheMisses(patternTracker: KeyPatternTracker, catchAll: KeyPatternTracker, isEmpty: boolean): void {
     const { workload, pattern } = patternTracker;
     const misses = this.#unfilledMissesByPattern.get(pattern) ?? 0;
     if (workload.kind === 'write' && misses > 0) this.#unfilledMissesByPattern.set(pattern, misses - 1);
@@ -254,7 +254,7 @@ export class PatternTrackerSet {
     { name, key, sentAt }: ForwardedCommand,
     workload: Workload,
     database: number,
-  ): [own: PatternTracker, catchAll: PatternTracker] {
+  ): [own: KeyPatternTracker, catchAll: KeyPatternTracker] {
     const patternInfo = this.#patternInfoOf(key);
     const { pattern, prefixPattern } = patternInfo;
     const lastGroup = patternInfo.lastGroupByCommand?.get(name);
@@ -263,13 +263,13 @@ export class PatternTrackerSet {
     if (lastGroup && cachedTracker?.workload === workload) return [cachedTracker, lastGroup.group.catchAll];
     // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
     const commandKey = `${workload.kind} ${workload.kind === 'script' ? '' : name} ${database}`;
-    const createTracker = (commandAndPrefixKey: string, keyPattern: string): PatternTracker => {
+    const createTracker = (commandAndPrefixKey: string, keyPattern: string): KeyPatternTracker => {
       const labelParts = [
         printableKey(name).toUpperCase(),
         keyPattern,
         database > 0 && `(database ${database})`,
       ];
-      const tracker = new PatternTracker(
+      const tracker = new KeyPatternTracker(
         labelParts.filter(Boolean).join(' '),
         workload,
         commandAndPrefixKey,

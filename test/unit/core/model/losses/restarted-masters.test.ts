@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { type FailedResync, parseReplicationLog } from '../../../../../src/core/model/losses/replication-log';
-import { lossesAfterRestart, rollbacksIn } from '../../../../../src/core/model/losses/restarted-masters';
+import {
+  lossesOfRestartedCutOffMasters,
+  rollbacksIn,
+} from '../../../../../src/core/model/losses/restarted-masters';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const demoted = {
@@ -23,7 +26,7 @@ function lossesWith(change: Partial<FailedResync>, explained: string[] = []) {
     beginsAt: 0,
     failedResyncs: [{ ...RESYNC, ...change }],
   };
-  return lossesAfterRestart(demoted, new Map([['t/n1', log]]), explained, 3000);
+  return lossesOfRestartedCutOffMasters(demoted, new Map([['t/n1', log]]), explained, 3000);
 }
 
 test('a cut-off master that restarts and then copies another may have lost the stream that it had at the cut', () => {

@@ -71,8 +71,16 @@ async function create(shape: TopologyShape, busyLoops = 0) {
 
 const replicaOf = (id: string): NodeSnapshot => node(lab.get(id), (one) => observedRole(one) === 'replica');
 
-const alarmsAbout = (views: Recording, { name }: NodeSnapshot): string[] =>
-  views.now().flatMap(({ view, isAlarm, words }) => (isAlarm && words.includes(name) ? [view] : []));
+/** The tree raises the alarm in the topology's row, and says in the node's own row that it is stopped. */
+function alarmsAbout(views: Recording, { name }: NodeSnapshot): string[] {
+  const shown = views.now();
+  const hasStoppedRow = shown.some(
+    ({ view, words }) => view === 'tree' && words.startsWith(`${name}, stopped`),
+  );
+  return shown.flatMap(({ view, isAlarm, words }) =>
+    isAlarm && (view === 'tree' ? hasStoppedRow : words.includes(name)) ? [view] : [],
+  );
+}
 
 const OPERATORS = { 'this window': thisWindow, 'the command line': commandLine };
 

@@ -12,7 +12,7 @@ import { median } from '../lab/median';
 import { messageOf, type Say } from '../lab/say';
 import { EVENTS, type EventDelays, Failovers } from './tree/failovers';
 
-const RUNS = 3;
+const RUNS = 7;
 const CLICKS = 50;
 /** A click beside the busy loops takes several seconds. */
 const BUSY_CLICKS = Number(process.env.LAB_BUSY_CLICKS ?? 15);

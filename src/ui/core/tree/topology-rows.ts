@@ -82,6 +82,8 @@ interface TreeRowAppearance {
   readonly spoken: string;
   /** Starts expanded. It is expandable even while it is empty, because VS Code expands a row only when it first sees it. */
   readonly open?: true;
+  /** The row of a node that has not replied since its start, which it usually does at once. */
+  readonly awaitsFirstReply?: true;
   /** The icon of a group, an eye by default; or what replaces the spinner of a pending row. */
   readonly icon?: string;
   /** Replaces the check mark of a healthy row. */
@@ -201,6 +203,7 @@ function nodeRow(
     healthyIcon: ROLE_ICONS[role],
     ...(!explanation && exerciseIcon(level, topology)),
     ...(isNotQueried(node) && { icon: 'question' }),
+    ...(node.pollResult.kind === 'pending' && { awaitsFirstReply: true }),
     tooltip: () => withFindings(nodeTooltip(node, topology), relatedFindings),
     context: capabilities.join(' '),
     spoken: `${node.name}, ${joinDistinct(spokenParts, ', ')}`,

@@ -18,6 +18,9 @@ import type { TreeRow } from './topology-rows';
 /** One event, such as a kill, is reported in several changes that follow each other at once. ms */
 const UPDATE_DELAY_MS = 10;
 
+/** VS Code draws one update at a time, so a change that is no news waits this long for one that is, ms. */
+const MINOR_UPDATE_DELAY_MS = 500;
+
 /**
  * The rows for the engines' stores, by id. It tells VS Code only about rows that changed: VS Code holds changes back while
  * they keep coming, and has to load the rows below a changed row again.
@@ -33,7 +36,10 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
   readonly #resolvedTooltips = new Map<string, string>();
   /** The rows that VS Code has asked for. A change of another, such as a sentinel in a closed group, is not sent. */
   readonly #requestedIds = new Set<string>();
+  /** The rows that have changed since VS Code was last told. */
+  readonly #changedIds = new Set<string>();
   #updateTimer: NodeJS.Timeout | undefined;
+  #minorUpdateTimer: NodeJS.Timeout | undefined;
 
   constructor(private readonly sessions: EngineSessions) {
     this.#buildRows();
@@ -80,6 +86,7 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
   dispose(): void {
     this.#disposables.dispose();
     clearTimeout(this.#updateTimer);
+    clearTimeout(this.#minorUpdateTimer);
   }
 
   #tooltipOf(id: string): string | undefined {
@@ -100,14 +107,26 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
       this.#tooltipOf(id) === shownTooltip ? [] : id,
     );
     for (const id of outdatedTooltipIds) this.#resolvedTooltips.delete(id);
-    const changedRows = [...this.#rowsById.values()].filter((row) => {
+    let hasNews = false;
+    for (const row of this.#rowsById.values()) {
       const previous = previousRows.get(row.id);
-      if (!previous || !this.#requestedIds.has(row.id)) return false;
-      return comparisonKey(previous) !== comparisonKey(row) || outdatedTooltipIds.includes(row.id);
-    });
-    if (idsOf(previousTopRows).join('\n') !== idsOf(this.#topRows).join('\n'))
-      this.#changeEmitter.fire(undefined);
-    else if (changedRows.length > 0) this.#changeEmitter.fire(idsOf(changedRows));
+      if (!previous || !this.#requestedIds.has(row.id)) continue;
+      if (comparisonKey(previous) !== comparisonKey(row) || outdatedTooltipIds.includes(row.id))
+        this.#changedIds.add(row.id);
+      hasNews ||= !row.appearance.awaitsFirstReply && drawingKey(previous) !== drawingKey(row);
+    }
+    if (idsOf(previousTopRows).join('\n') !== idsOf(this.#topRows).join('\n')) this.#sendChanges('all');
+    else if (hasNews) this.#sendChanges('changed');
+    else if (this.#changedIds.size > 0)
+      this.#minorUpdateTimer ??= setTimeout(() => this.#sendChanges('changed'), MINOR_UPDATE_DELAY_MS);
+  }
+
+  #sendChanges(rows: 'all' | 'changed'): void {
+    const changedIds = [...this.#changedIds];
+    this.#changedIds.clear();
+    clearTimeout(this.#minorUpdateTimer);
+    this.#minorUpdateTimer = undefined;
+    this.#changeEmitter.fire(rows === 'all' ? undefined : changedIds);
   }
 
   #buildRows(): void {
@@ -140,6 +159,10 @@ const BYTE_SIZE_PATTERN = /\b\d[\d.,]* [KMGT]?B\b/g;
 /** Leaves out sizes that only screen readers get, such as the lag in a topology's sentence, which differs at every poll. */
 const comparisonKey = ({ appearance: view, children }: TreeRow): string =>
   JSON.stringify([{ ...view, spoken: view.spoken.replace(BYTE_SIZE_PATTERN, '') }, idsOf(children)]);
+
+/** Leaves out what is not drawn: the menu, and the words for screen readers. */
+const drawingKey = ({ appearance, children }: TreeRow): string =>
+  JSON.stringify([{ ...appearance, spoken: '', context: '' }, idsOf(children)]);
 
 function toTreeItem({ id, appearance: view, children }: TreeRow): TreeItem {
   const { None, Expanded, Collapsed } = TreeItemCollapsibleState;

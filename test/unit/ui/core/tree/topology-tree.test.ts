@@ -45,11 +45,12 @@ function treeOf(first: TopologySnapshot) {
     sessions.dispose();
     vi.useRealTimers();
   });
-  const update = async (...topologies: TopologySnapshot[]) => {
+  const updateAndWait = async (ms: number, ...topologies: TopologySnapshot[]) => {
     put(sessions.main, ...topologies);
-    await vi.advanceTimersByTimeAsync(10);
+    await vi.advanceTimersByTimeAsync(ms);
   };
-  return { tree, sent, update };
+  const update = (...topologies: TopologySnapshot[]) => updateAndWait(1000, ...topologies);
+  return { tree, sent, update, updateAndWait };
 }
 
 function watchedTree(...first: NodeSnapshot[]) {
@@ -59,12 +60,30 @@ function watchedTree(...first: NodeSnapshot[]) {
 
 const inShard = (shard: number) => (node: NodeSnapshot) => ({ ...node, shard });
 
-test('every change is sent at once: the topology if its nodes come or go, and all if topologies do', async () => {
+test('a new or removed row is sent at once: the topology if its nodes come or go, and all if topologies do', async () => {
   const nodes = [observed(0, master()), observed(1, replica(0))];
-  const { sent, update } = treeOf(topology('replication', nodes));
-  await update(topology('replication', [...nodes, observed(2, replica(0))]));
-  await update();
+  const { sent, updateAndWait } = treeOf(topology('replication', nodes));
+  await updateAndWait(10, topology('replication', [...nodes, observed(2, replica(0))]));
+  await updateAndWait(10);
   expect(sent).toEqual([['t'], undefined]);
+});
+
+const awaitingFirstReply = () => changed(cluster(), { n1: answering({ kind: 'pending' }) });
+
+test('a node that returns and replies soon is sent once, as soon as it has replied', async () => {
+  const { sent, updateAndWait } = treeOf(changed(cluster(), { n1: stopped }));
+  await updateAndWait(100, awaitingFirstReply());
+  expect(sent).toEqual([]);
+  await updateAndWait(10, cluster());
+  expect(sent).toEqual([expect.arrayContaining(['t', 't/n1'])]);
+  await updateAndWait(1000, cluster());
+  expect(sent).toHaveLength(1);
+});
+
+test('a node that returns and does not reply is sent all the same', async () => {
+  const { sent, update } = treeOf(changed(cluster(), { n1: stopped }));
+  await update(awaitingFirstReply());
+  expect(sent).toEqual([expect.arrayContaining(['t/n1'])]);
 });
 
 test('while a node is down, the steps of the others do not send their topology', async () => {

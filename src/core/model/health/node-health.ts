@@ -89,9 +89,12 @@ function failureText({ what, why, next }: NonNullable<UnreachablePollResult['fai
   return next === undefined ? message : text('{0}. {1}', message, next);
 }
 
+export const awaitsFirstPollResult = (node: NodeSnapshot): boolean =>
+  node.pollResult.kind === 'pending' && !healthIfContainerNotRunning(node);
+
 /** Whether some servers have been found but have not answered yet, so that little can be said about the topology. */
 export const awaitsFirstPollResults = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.some((n) => n.pollResult.kind === 'pending' && !healthIfContainerNotRunning(n));
+  nodes.some(awaitsFirstPollResult);
 
 /** Health of one node, judged by its last poll result. */
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {

@@ -28,6 +28,7 @@ import {
 import { describeMissingParts } from './describe-missing';
 import { describePartition, partitionHeadline, partitionHurtsClients } from './describe-split';
 import {
+  awaitsFirstPollResult,
   awaitsFirstPollResults,
   createHealth,
   healthIfContainerNotRunning,
@@ -89,6 +90,8 @@ function sentinelsHealth(snapshot: TopologySnapshot): Health {
     : text('{0} of {1} sentinels agree', healthy.length, sentinels.length);
   if (healthy.length === sentinels.length) return createHealth('ok', agreement);
   const sentence = joinTexts([agreement, ...summarizeNodeProblems(sentinels, snapshot).texts], '; ');
+  if (sentinels.every((n) => healthy.includes(n) || awaitsFirstPollResult(n)))
+    return createHealth('pending', sentence);
   return {
     level: (sentinels.length - healthy.length) * 2 < allSentinels.length ? 'warning' : 'error',
     sentence,
@@ -218,12 +221,17 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
   const shardsMissingReplica = shardsWithoutSyncedReplica.filter(
     ({ master, replicas }) =>
       !(master && hasNoReplicaByChoice(master, snapshot)) &&
-      !replicas.some((r) => isUnpolledWithoutProblem(r, snapshot)),
+      !replicas.some((r) => isUnpolledWithoutProblem(r, snapshot) || awaitsFirstPollResult(r)),
   );
   if (expectsReplicas && shardsMissingReplica.length > 0) {
     const names = shortNameList(shardsMissingReplica.flatMap((s) => s.master ?? []));
-    const message = text('no replica in sync for {0}', names);
-    return createHealth('warning', joinTexts([servedText, message, ...problems.texts], '; '));
+    // The problem comes first, because the status bar has room only for the beginning.
+    const parts = [
+      text('No replica is in sync for {0}', names),
+      ...problems.texts,
+      text('all 16384 slots are served'),
+    ];
+    return createHealth('warning', joinTexts(parts, '; '));
   }
   if (problems.texts.length > 0)
     return createHealth(problems.level, joinTexts([servedText, ...problems.texts], '; '));

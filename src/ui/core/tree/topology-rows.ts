@@ -10,7 +10,12 @@ import {
   describeUnusualNodeState,
 } from '../../../core/model/health/describe';
 import { explainNodeSymptomByOperations } from '../../../core/model/health/explained';
-import { awaitsFirstPollResults, isNotResponding, nodeHealth } from '../../../core/model/health/node-health';
+import {
+  awaitsFirstPollResult,
+  awaitsFirstPollResults,
+  isNotResponding,
+  nodeHealth,
+} from '../../../core/model/health/node-health';
 import { reportsMasterDown } from '../../../core/model/health/outage';
 import {
   displayStateOf,
@@ -82,7 +87,7 @@ interface TreeRowAppearance {
   readonly spoken: string;
   /** Starts expanded. It is expandable even while it is empty, because VS Code expands a row only when it first sees it. */
   readonly open?: true;
-  /** The row of a node that has not replied since its start, which it usually does at once. */
+  /** The row shows only that a node has not replied since its start, which it usually does at once. */
   readonly awaitsFirstReply?: true;
   /** The icon of a group, an eye by default; or what replaces the spinner of a pending row. */
   readonly icon?: string;
@@ -203,7 +208,7 @@ function nodeRow(
     healthyIcon: ROLE_ICONS[role],
     ...(!explanation && exerciseIcon(level, topology)),
     ...(isNotQueried(node) && { icon: 'question' }),
-    ...(node.pollResult.kind === 'pending' && { awaitsFirstReply: true }),
+    ...(awaitsFirstPollResult(node) && { awaitsFirstReply: true }),
     tooltip: () => withFindings(nodeTooltip(node, topology), relatedFindings),
     context: capabilities.join(' '),
     spoken: `${node.name}, ${joinDistinct(spokenParts, ', ')}`,
@@ -331,6 +336,9 @@ export function topologyRow(topology: TopologySnapshot, allFindings: readonly Fi
       description: [...temporaryLabels, state].join(' · '),
       level,
       ...(!operationTitle && exerciseIcon(level, topology)),
+      ...(level === 'pending' &&
+        !operationTitle &&
+        awaitsFirstPollResults(topology) && { awaitsFirstReply: true }),
       tooltip: () => withFindings(topologyTooltip(topology, healthSentence, shapeDescription), findings),
       context: [
         'topology',

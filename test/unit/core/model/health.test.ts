@@ -5,6 +5,7 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { lagBytes, topologyStructure } from '../../../../src/core/model/topology';
+import { answering, cluster, watched, changed as withChanges } from '../../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const says = (t: TopologySnapshot) => `${topologyHealth(t).level}: ${render(topologyHealth(t).sentence)}`;
@@ -157,7 +158,7 @@ describe('cluster', () => {
     ]);
   test('a master without a replica is a warning, unless the user created the cluster that way', () => {
     expect(says({ ...make(), origin: 'discovered' })).toBe(
-      'warning: All 16384 slots are served by 2 masters; no replica in sync for n2',
+      'warning: No replica is in sync for n2; all 16384 slots are served',
     );
     expect(says(make())).toBe('ok: All 16384 slots are served by 2 masters');
   });
@@ -189,4 +190,14 @@ test.each([
   if (answer.kind !== 'data' || answer.replication.role !== 'replica') throw new Error('not a replica');
   const node = observed(1, { ...answer, replication: { ...answer.replication, linkDownSeconds } });
   expect(render(nodeHealth(node, topology('replication', [node])).sentence)).toBe(sentence);
+});
+
+test.each([
+  ['cluster', cluster()],
+  ['sentinel', watched()],
+])('in a healthy %s topology, no node raises an alarm by being the last to reply', (_, healthy) => {
+  const levels = healthy.nodes.map(
+    ({ name }) => topologyHealth(withChanges(healthy, { [name]: answering({ kind: 'pending' }) })).level,
+  );
+  expect(levels).toEqual(healthy.nodes.map(() => 'pending'));
 });

@@ -23,6 +23,9 @@ export function fitStatusText(fullText: string, { name, nodes }: TopologySnapsho
     withShortNodeNames.replaceAll(name, truncate(name, length));
   const usualText = withNameCutTo(MAX_NAME_LENGTH);
   if (usualText.length <= MAX_TEXT_LENGTH) return usualText;
-  // A word that is cut could be read as another, such as a port.
-  return truncate(withNameCutTo(MIN_NAME_LENGTH), MAX_TEXT_LENGTH).replace(/(?<=.{40}) [\w.:-]*…$/, ' …');
+  // A word that is cut could be read as another, such as a port, and a name says nothing without its state.
+  return truncate(withNameCutTo(MIN_NAME_LENGTH), MAX_TEXT_LENGTH).replace(
+    /(?<=.{40}) (?:\S+: )?[\w.:-]*…$/,
+    ' …',
+  );
 }

@@ -89,6 +89,12 @@ test('a status that is too long loses its end, and the tooltip has all of it', (
   expect(statusBarItems.at(-1)?.tooltip).toContain('a-replica-with-quite-a-long-name: stopped');
 });
 
+test('a status does not end in the name of a node without its state', () => {
+  const lone = observed(1, noAnswer, { ...stopped, name: 'replica-123' });
+  put(sessions.main, named('shop', observed(0, master()), lone));
+  expect(shown()).toBe('$(warning) shop: n0 is master; 0 of 1 replicas in sync; …');
+});
+
 test('it names the operation that this window is running, until it ends or something is wrong', async () => {
   const shop = named('shop', ...healthy);
   put(sessions.main, shop);

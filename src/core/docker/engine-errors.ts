@@ -194,6 +194,9 @@ function statusOf(error: unknown): number | undefined {
 const codeOf = (error: unknown): string =>
   isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : '';
 
+/** How Windows refuses a port that it has reserved. */
+export const RESERVED_PORT_ERROR = /socket in a way forbidden by its access permissions/i;
+
 interface Advice {
   readonly next: Text;
   readonly remedies: readonly FailureRemedy[];
@@ -209,7 +212,7 @@ const ADVICE_RULES: readonly (Advice & { readonly pattern: RegExp })[] = [
     remedies: ['retry', 'showLog'],
   },
   {
-    pattern: /socket in a way forbidden by its access permissions/i,
+    pattern: RESERVED_PORT_ERROR,
     next: text(
       'Windows has reserved this port. Choose other ports; "netsh interface ipv4 show excludedportrange protocol=tcp" lists the reserved ones.',
     ),

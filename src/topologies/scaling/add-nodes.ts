@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
+import { withAdviceForAutomaticPorts } from '../../core/docker/containers/port-holders';
 import type { Engine } from '../../core/docker/engine';
 import { startServerContainer } from '../../core/docker/servers/start-server';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
@@ -130,6 +131,7 @@ export async function addNodes(
         next: text('Use {0} to remove the partly added nodes.', userActionTitle('removeNode')),
       },
     );
+    if (error instanceof Failure) throw withAdviceForAutomaticPorts(error);
     throw wrapServerError(text('No nodes were added to {0}', topology.name), error);
   } finally {
     for (const connection of connections) connection.close();

@@ -15,7 +15,7 @@ import {
 import { type Engine, requestEngine } from '../engine';
 import { engineErrorMessage, ignoreNotFound, isConflictError, isNotModifiedError } from '../engine-errors';
 import { createVolume, removeVolume } from '../volumes/volumes';
-import { withPortOwnerAdvice } from './port-holders';
+import { explainPortFailure, listPortsInUse } from './port-holders';
 
 interface ContainerOptions {
   readonly name: string;
@@ -175,7 +175,7 @@ export async function startContainer(engine: Engine, id: string, signal?: AbortS
     );
   } catch (error) {
     throw error instanceof Failure && error.remedies.includes('choosePorts')
-      ? await withPortOwnerAdvice(engine, id, error)
+      ? explainPortFailure(error, id, await listPortsInUse(engine))
       : error;
   }
 }

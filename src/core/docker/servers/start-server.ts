@@ -8,15 +8,14 @@ import {
 } from '../../model/config/bundled-modules';
 import { DATA_CONF_PATH } from '../../model/config/node-paths';
 import { withMastersShardIds } from '../../model/config/shard-ids';
-import { Failure, withAdvice } from '../../model/failure';
+import { Failure } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence/engine';
 import { sharesNetworkNamespace } from '../../model/spec';
-import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
 import { readNodeLabels } from '../../stored/labels';
 import { withUpgradedDefaultUser } from '../../stored/node-files';
 import { inspectContainer, startContainer } from '../containers/containers';
-import { PortTakenFailure } from '../containers/port-holders';
+import { withAdviceForFixedPorts } from '../containers/port-holders';
 import type { Engine } from '../engine';
 import { isEngineErrorResponse, isNotFoundError } from '../engine-errors';
 import { replaceContainerFile } from '../files/file-owners';
@@ -96,10 +95,7 @@ async function startExistingContainer(
 ): Promise<void> {
   await startContainer(engine, container.Id, signal).catch(async (error: unknown) => {
     if (isEngineErrorResponse(error) && !isNotFoundError(error)) await restoreNetworks(engine, container);
-    if (!(error instanceof Failure && error.remedies.includes('choosePorts'))) throw error;
-    // The ports of an existing container cannot be changed.
-    const stopProgramAdvice = text('Another program uses this port. Stop that program, then try again.');
-    throw withAdvice(error, error instanceof PortTakenFailure ? error.next : stopProgramAdvice, ['retry']);
+    throw error instanceof Failure ? withAdviceForFixedPorts(error) : error;
   });
 }
 

@@ -305,13 +305,13 @@ test('a published port counts as taken, even if its container is stopped', async
   await startContainer(lab.engine, id);
   expect(await listTakenPorts(lab.engine)).toContain(port);
   expect(await isHostPortFree(port)).toBe(false);
-  const inUse = lab.onPodman ? 'address already in use' : 'port is already allocated';
+  const inUse = expect.stringMatching(`[Pp]ort ${port} is in use$`);
   const second = await lab.container('port2', ['sleep 600'], {
     publishedPorts: [{ port, hostIp: '127.0.0.1' }],
   });
   await expect(startContainer(lab.engine, second)).rejects.toMatchObject({
     name: 'Failure',
-    why: expect.stringContaining(inUse),
+    message: inUse,
     remedies: expect.arrayContaining(['choosePorts']),
   });
   // The ports of a server that exists cannot be changed.
@@ -320,7 +320,7 @@ test('a published port counts as taken, even if its container is stopped', async
   });
   for (const attempt of ['first', 'second'])
     await expect(startServerContainer(lab.engine, server), attempt).rejects.toMatchObject({
-      why: expect.stringContaining(inUse),
+      message: inUse,
       remedies: ['retry'],
     });
   await removeContainer(lab.engine, id);

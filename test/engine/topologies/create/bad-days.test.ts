@@ -108,7 +108,7 @@ describe('what cannot be made says why, and leaves nothing', () => {
     const failure = await failureOf(
       createTopology({ monitor: fixture.monitor, operation: work() }, spec, {}),
     );
-    expect(failure.message).toMatch(/port is already allocated|address already in use/);
+    expect(failure.message).toMatch(/[Pp]ort \d+ is in use$/);
     expect(failure.next).toBeDefined();
     expect(await fixture.leftovers(spec.name)).toEqual([]);
     await removeTopology({ monitor: fixture.monitor, operation: work() }, first.id);

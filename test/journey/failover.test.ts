@@ -24,7 +24,7 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   // Then only Activity tells of it.
   const noticed =
     /considers the master down|master is down|waiting for votes|(choosing|promoting) a replica|redirecting/;
-  const recorded = dashboard.frame.locator('.steps', { hasText: 'enough sentinels agree' });
+  const recorded = dashboard.frame.locator('.steps', { hasText: 'Enough sentinels agree' });
   await Promise.all([
     Promise.all([
       dashboard.health('No master is responding').waitFor(),

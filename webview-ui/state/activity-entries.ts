@@ -5,7 +5,7 @@ import {
 } from '../../src/core/model/activity-entry';
 import type { Text } from '../../src/core/model/text';
 import { memoizeByObject } from '../../src/core/model/util/collections';
-import { activityEventText, isTextOfAnyEvent } from '../../src/core/stored/event-texts';
+import { activityEventText, isTextOfAnyEvent, withoutReporters } from '../../src/core/stored/event-texts';
 
 /** The most entries kept, in case the extension ever sends more than it keeps itself. */
 const MAX_ENTRIES = 2000;
@@ -48,8 +48,12 @@ export const reportsSuccessfulOperation = (
   return entries.find(({ id }) => id === latest.id)?.what.key !== latest.what.key;
 };
 
-const withoutReason = (what: Text): Text =>
-  isTextOfAnyEvent(what, ['aborts']) ? activityEventText('failoverAborted', what.args[0] ?? '') : what;
+function withoutReason(what: Text): Text {
+  const event = withoutReporters(what);
+  return isTextOfAnyEvent(event, ['aborts'])
+    ? activityEventText('failoverAborted', event.args[0] ?? '')
+    : what;
+}
 
 /** The entries without the reasons that a learner is meant to find. */
 export const activityWithoutCauses = memoizeByObject(

@@ -1,9 +1,10 @@
 import type { ActivityEntry, ActivityIconKind, ActivityKind } from '../model/activity-entry';
+import { formatCount } from '../model/format';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { countSlots, formatSlots, mergeSlotRanges, type SlotRange } from '../model/slot-ranges';
 import type { TopologySnapshot } from '../model/snapshot';
-import { nameList, type Text, text } from '../model/text';
-import { activityEventText } from '../stored/event-texts';
+import { nameList, type Text } from '../model/text';
+import { activityEventText, withReporters } from '../stored/event-texts';
 
 /**
  * The role an event plays in a shard's failover. Failovers are assembled from all sources: the cause from the engine,
@@ -97,10 +98,11 @@ export interface ActivityEvent
    */
   readonly groupingAction?: ContainerAction | 'settling';
   /**
-   * Set for operations: while one runs, these actions on its nodes become its steps. Also set for what happens to a
-   * machine, where `silence` stands for reports that its nodes do not respond.
+   * Set for operations: while one runs, these actions on its nodes become its steps. With `slotMove`, so do all slots
+   * that change owner. Also set for what happens to a machine, where `silence` stands for reports that its nodes do not
+   * respond.
    */
-  readonly actionsShownAsSteps?: readonly (ContainerAction | 'silence')[];
+  readonly actionsShownAsSteps?: readonly (ContainerAction | 'slotMove' | 'silence')[];
   /** Only needed if it does not follow from `actionsShownAsSteps`. With `slots`, slots that change owner become steps. */
   readonly topic?: ActivityIconKind;
 }
@@ -171,9 +173,14 @@ export function replaceWithPreciseEvent(previous: ReportedEvent, event: Activity
 
 export function describeReportedEvent({ event, reporterNames: reporters }: ReportedEvent): Text {
   const what = event.movedSlots
-    ? activityEventText('slotsMoved', event.what, countSlots(event.movedSlots), formatSlots(event.movedSlots))
+    ? activityEventText(
+        'slotsMoved',
+        event.what,
+        formatCount(countSlots(event.movedSlots)),
+        formatSlots(event.movedSlots),
+      )
     : event.what;
   if (reporters.length === 0) return what;
   const isByAll = reporters.length > 1 && reporters.length === event.sentinelCount;
-  return text('{0}: {1}', isByAll ? activityEventText('allSentinels') : nameList(reporters), what);
+  return withReporters(isByAll ? activityEventText('allSentinels') : nameList(reporters), what);
 }

@@ -3,7 +3,7 @@ import type { DrillEvent } from '../model/observed/drill-report';
 import { deepEqual } from '../model/util/deep-equal';
 import {
   DISMISSAL_REVISION_BONUS,
-  isContainerChangeMadeBy,
+  isChangeMadeBy,
   isEntryCoveredBy,
   mergeSharedActivityEntries,
   type SharedActivityEntry,
@@ -146,7 +146,7 @@ export class ActivityLog {
     this.#revision++;
     if (event.kind === 'engine') this.#lastContainerEvents.set(event.subject, event);
     if (!this.#tryAddToFailover(event)) this.#addOutsideFailover(event);
-    if (event.kind === 'engine') this.#removeIfMadeByOtherProcess(event);
+    if (event.kind === 'engine' || event.movedSlots) this.#removeIfMadeByOtherProcess(event);
     this.#history.add(event);
     this.#trim(event.at);
   }
@@ -325,19 +325,15 @@ export class ActivityLog {
       );
   }
 
-  /** Another process may share its operation before the engine has reported that operation's effect here. */
-  #removeIfMadeByOtherProcess(engineEvent: ActivityEvent): void {
+  /** Another process may share its operation before that operation's effect has been observed here. */
+  #removeIfMadeByOtherProcess(event: ActivityEvent): void {
     const recentItems = this.#items.slice(-MAX_SEARCHED_ENTRIES);
     const item = recentItems.findLast(({ events }) =>
-      events.some(({ subject }) => subject === engineEvent.subject),
+      events.some(({ subject }) => subject === event.subject),
     );
     if (!item) return;
     const ownEntry = toSharedEntry(item);
-    if (
-      recentItems.some(
-        ({ sharedEntry }) => sharedEntry?.unique && isContainerChangeMadeBy(ownEntry, sharedEntry),
-      )
-    )
+    if (recentItems.some(({ sharedEntry }) => sharedEntry?.unique && isChangeMadeBy(ownEntry, sharedEntry)))
       this.#remove(item);
   }
 

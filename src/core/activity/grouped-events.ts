@@ -36,6 +36,8 @@ export function belongsToEventGroup(group: EventGroup, event: ActivityEvent): bo
   if (!first) return false;
   if (first.event.actionsShownAsSteps?.includes('silence')) return isCausedByMachine(first.event, event);
   if (first.event.topic === 'slots') return isPartOfMigration(first, event);
+  if (event.movedSlots && first.event.actionsShownAsSteps?.includes('slotMove'))
+    return isPartOfMigration(first, event);
   if (!groupingAction) return false;
   if (isOperationGroup(group)) {
     const { nodes, actionsShownAsSteps: stepActions = [], state } = first.event;

@@ -1,9 +1,9 @@
 import { clusterPeersOf } from '../model/cluster-facts';
 import { hasDownFlag, serversInSentinelView } from '../model/poll-results/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
-import { type Text, text } from '../model/text';
+import type { Text } from '../model/text';
 import { findNodeAt, masterOf, sentinelViewsOf } from '../model/topology';
-import { activityEventText } from '../stored/event-texts';
+import { activityEventText, withReporters } from '../stored/event-texts';
 import type { ActivityEvent } from './activity-event';
 import { containerSubjectOf } from './engine-events';
 
@@ -24,7 +24,7 @@ export interface IncidentPattern {
  */
 export function resolvedIncidents(snapshot: TopologySnapshot, at: number): IncidentPattern[] {
   const nodeIncidents = snapshot.nodes.flatMap((node) => resolvedIncidentsOfNode(node, snapshot, at));
-  const clusterUp = { subject: 'cluster', state: 'ok', what: activityEventText('clusterUp') };
+  const clusterUp = { subject: 'cluster', state: 'ok', what: activityEventText('clusterUpAgain') };
   const closingEvent: ActivityEvent = { at, kind: 'cluster', severity: 'good', nodes: [], ...clusterUp };
   return [...nodeIncidents, { openedBy: ['cluster fail'], closedBy: ['cluster ok'], closingEvent }];
 }
@@ -61,7 +61,7 @@ function resolvedIncidentsOfNode(
     createIncident([`seen ${id} down`, `agreed ${id} down`], [`seen ${id} up`], ...backInClusterEnding),
   ];
   if (pollResult.kind === 'sentinel') {
-    const what = text('{0}: {1}', name, activityEventText('tiltEnded'));
+    const what = withReporters(name, activityEventText('tiltEnded'));
     return pollResult.isInTilt
       ? incidents
       : [...incidents, createIncident([`tilt ${name} on`], [], `tilt ${name}`, 'off', what)];

@@ -1,4 +1,4 @@
-import { type Text, type TextArg, text } from '../model/text';
+import { isText, type Text, type TextArg, text } from '../model/text';
 
 /**
  * The texts of the events that are observed of a topology, by the id under which each is stored. Reword freely: stored
@@ -47,7 +47,7 @@ const EVENT_TEXTS = {
   silent: text('{0} is not responding'),
   silentBecause: text('{0} is not responding: {1}'),
   loading: text('{0} is loading its data'),
-  responds: text('{0} responds again'),
+  responds: text('{0} is responding again'),
 
   // Resynchronizations
   served: text('{0} served resynchronizations: {1} full, {2} partial'),
@@ -76,7 +76,7 @@ const EVENT_TEXTS = {
   // Clusters
   suspected: text('{0} is not responding (PFAIL)'),
   severalSuspected: text('{0} nodes are not responding (PFAIL)'),
-  mastersAgree: text('a majority of the masters agree that {0} is down (FAIL)'),
+  mastersAgree: text('A majority of the masters agree that {0} is down (FAIL)'),
   afterPfail: text('Each had marked it PFAIL, after cluster-node-timeout without a reply.'),
   elected: text('{0} wins the election with {1} of {2} votes'),
   electedAtRank: text('{0} wins the election with {1} of {2} votes, at rank {3}'),
@@ -95,6 +95,7 @@ const EVENT_TEXTS = {
   severalBack: text('{0} nodes are back in the cluster'),
   clusterDown: text('the cluster is down'),
   clusterUp: text('the cluster is up'),
+  clusterUpAgain: text('The cluster is up again'),
   moreSlots: text('{0} serves more slots'),
   slotsMoved: text('{0}: {1} slots ({2})'),
 
@@ -103,9 +104,9 @@ const EVENT_TEXTS = {
   converted: text('{0} is reconfigured as a replica'),
   repointed: text('{0} is told to follow the correct master'),
   rebooted: text('{0} was restarted'),
-  reset: text('resets what it knows about {0}'),
-  monitored: text('monitors {0}'),
-  unmonitored: text('no longer monitors {0}'),
+  reset: text('reset all information about {0}'),
+  monitored: text('started monitoring {0}'),
+  unmonitored: text('stopped monitoring {0}'),
   found: text('found {0}'),
   downAfter: text('{0} is down (SDOWN: no reply for {1} s)'),
   down: text('{0} is down (SDOWN)'),
@@ -113,24 +114,24 @@ const EVENT_TEXTS = {
   tiltEnded: text('is out of TILT mode'),
 
   // The steps of a failover by sentinels
-  sentinelsAgree: text('enough sentinels agree that {0} is down (ODOWN: {1}, with a quorum of {2})'),
+  sentinelsAgree: text('Enough sentinels agree that {0} is down (ODOWN: {1}, with a quorum of {2})'),
   failoverRequested: text('requests a failover of {0}'),
   voted: text('voted for {0} to lead the failover (epoch {1})'),
   leads: text('leads the failover'),
-  failoverStarts: text('the failover is about to start'),
-  choosing: text('a replica is being chosen'),
+  failoverStarts: text('The failover is about to start'),
+  choosing: text('A replica is being chosen'),
   chosen: text('{0} is chosen'),
   chosenBehind: text('{0} is chosen: {1} behind the most up-to-date replica'),
   promoting: text('{0} is being promoted'),
-  awaitingPromotion: text('waiting for {0} to become master'),
-  replicasTold: text('the other replicas are told to follow the new master'),
+  awaitingPromotion: text('Waiting for {0} to become master'),
+  replicasTold: text('The other replicas are told to follow the new master'),
   replicaTold: text('{0} is told to follow the new master'),
   replicaFollows: text('{0} follows the new master'),
-  masterSaved: text('the sentinel saves the new master in its configuration'),
-  failoverComplete: text('the failover is complete'),
-  failoverTimedOut: text('the failover ended before all replicas were reconfigured'),
-  clientsNotified: text('clients are notified that {0} is master'),
-  aborts: text('aborts the failover of {0}: {1}'),
+  masterSaved: text('The sentinel saves the new master in its configuration'),
+  failoverComplete: text('The failover is complete'),
+  failoverTimedOut: text('The failover ended before all replicas were reconfigured'),
+  clientsNotified: text('notified clients that {0} is master'),
+  aborts: text('aborted the failover of {0}: {1}'),
   notElected: text('no sentinel got enough votes'),
   noGoodReplica: text('no replica is suitable'),
   promotionTimedOut: text('the chosen replica did not become master in time'),
@@ -239,19 +240,60 @@ export const activityEventIdOf = ({ key }: Text): ActivityEventId | undefined =>
 
 /** Releases up to 1.8 stored no ids. These are their wordings of the events that views tell apart. */
 const LEGACY_WORDINGS: Readonly<Partial<Record<ActivityEventId, readonly string[]>>> = {
-  mastersAgree: ['a majority of the masters agree that {0} is down'],
+  mastersAgree: [
+    'a majority of the masters agree that {0} is down',
+    'a majority of the masters agree that {0} is down (FAIL)',
+  ],
   sentinelsAgree: [
+    'enough sentinels agree that {0} is down (ODOWN: {1}, with a quorum of {2})',
     'enough sentinels agree that {0} is down ({1}, with a quorum of {2})',
     'agreed: {0} is down',
     'agreed: {0} is down ({1} sentinels, {2} needed)',
   ],
   voted: ['vote for {0}, epoch {1}'],
-  replicasTold: ['the other replicas are being redirected'],
+  replicasTold: [
+    'the other replicas are being redirected',
+    'the other replicas are told to follow the new master',
+  ],
   replicaTold: ['{0} is being redirected', '{0} connects to the new master'],
   replicaFollows: ['{0} follows'],
-  masterSaved: ['the new master is adopted into the configuration'],
+  masterSaved: [
+    'the new master is adopted into the configuration',
+    'the sentinel saves the new master in its configuration',
+  ],
+  failoverStarts: ['the failover is about to start'],
+  choosing: ['a replica is being chosen'],
+  awaitingPromotion: ['waiting for {0} to become master'],
+  failoverComplete: ['the failover is complete'],
+  aborts: ['aborts the failover of {0}: {1}'],
 };
 
 /** Whether a text, which may have been stored, describes one of these events. */
 export const isTextOfAnyEvent = ({ key }: Text, ids: readonly ActivityEventId[]): boolean =>
   ids.some((id) => EVENT_TEXTS[id].key === key || LEGACY_WORDINGS[id]?.includes(key));
+
+/** What a sentinel itself does. These texts lack a subject, and those that several sentinels may share fit a plural too. */
+const SENTINEL_ACTIONS: readonly ActivityEventId[] = [
+  'reset',
+  'monitored',
+  'unmonitored',
+  'found',
+  'tilt',
+  'tiltEnded',
+  'failoverRequested',
+  'voted',
+  'leads',
+  'leadsWith',
+  'clientsNotified',
+  'aborts',
+];
+
+/** An event with the nodes that report it: they are the subject of what they do, and the source of what they observe. */
+export const withReporters = (reporters: TextArg, what: Text): Text =>
+  isTextOfAnyEvent(what, SENTINEL_ACTIONS)
+    ? text('{0} {1}', reporters, what)
+    : text('{0}: {1}', reporters, what);
+
+/** The reverse of {@link withReporters}. Other texts are returned as they are. */
+export const withoutReporters = (message: Text): Text =>
+  ['{0} {1}', '{0}: {1}'].includes(message.key) && isText(message.args[1]) ? message.args[1] : message;

@@ -61,8 +61,7 @@ export function mergeSharedActivityEntries(
 export function isEntryCoveredBy(candidate: SharedActivityEntry, other: SharedActivityEntry): boolean {
   const { entry, observed, unique } = candidate;
   if (unique) return false;
-  if (other.unique && (isFailoverRunBy(candidate, other) || isContainerChangeMadeBy(candidate, other)))
-    return true;
+  if (other.unique && (isFailoverRunBy(candidate, other) || isChangeMadeBy(candidate, other))) return true;
   const sharedObservations = observed.filter(([subject, at, isExact]) =>
     other.observed.some(
       ([otherSubject, otherAt, isOtherExact]) =>
@@ -104,7 +103,7 @@ const CONTAINER_STATES_BY_TOPIC: ReadonlyMap<ActivityIconKind, readonly string[]
 ]);
 
 /** Whether an entry has only the engine's events about an operation whose process exited before they arrived. */
-export function isContainerChangeMadeBy(
+function isContainerChangeMadeBy(
   { entry, observed }: SharedActivityEntry,
   { entry: { topic, nodes, severity, at: beganAt, resultAt } }: SharedActivityEntry,
 ): boolean {
@@ -120,3 +119,31 @@ export function isContainerChangeMadeBy(
     )
   );
 }
+
+const SLOT_MOVE_OBSERVATION_PATTERN = /^slots .* moved$/;
+
+/**
+ * Whether an entry has only slots that another process moved in an operation. That process may have noticed them at a
+ * very different time, since a migration can take minutes.
+ */
+function isSlotMoveMadeBy({ entry, observed }: SharedActivityEntry, operation: SharedActivityEntry): boolean {
+  const { kind, topic, at: beganAt, resultAt } = operation.entry;
+  if (entry.kind !== 'cluster' || kind !== 'operation' || resultAt === undefined) return false;
+  const knownMoves = operation.observed
+    .map(([what]) => what)
+    .filter((what) => SLOT_MOVE_OBSERVATION_PATTERN.test(what));
+  if (topic !== 'slots' && knownMoves.length === 0) return false;
+  return (
+    observed.length > 0 &&
+    observed.every(
+      ([what, at]) =>
+        SLOT_MOVE_OBSERVATION_PATTERN.test(what) &&
+        at >= beganAt &&
+        at <= resultAt + (knownMoves.includes(what) ? OBSERVATION_TOLERANCE_MS : 0),
+    )
+  );
+}
+
+/** Whether an entry has only what an operation of another process did to containers or slots. */
+export const isChangeMadeBy = (candidate: SharedActivityEntry, operation: SharedActivityEntry): boolean =>
+  isContainerChangeMadeBy(candidate, operation) || isSlotMoveMadeBy(candidate, operation);

@@ -482,7 +482,7 @@ async function runPlanAndRecheck(
     progressTitle: text('Repairing {0}', topologyBefore.name),
     activityEntry: {
       nodes: [...new Set(findings.flatMap(({ nodes }) => nodes))],
-      actionsShownAsSteps: [],
+      actionsShownAsSteps: ['slotMove'] as const,
       describeOutcome: describeEnd,
     },
   };

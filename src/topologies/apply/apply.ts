@@ -113,7 +113,7 @@ async function applyChange(
   const summary = isOverriddenByServers ? unmetMessage : successMessage;
   const entry = {
     nodes: nodeIdsOf(topology.nodes),
-    actionsShownAsSteps: ['making', 'start', 'end', 'removal'] as const,
+    actionsShownAsSteps: ['making', 'start', 'end', 'removal', 'slotMove'] as const,
     describeOutcome: ({ remarks }: ApplySpecResult) => {
       const joinedRemarks = joinTexts(remarks, ' ');
       return {

@@ -4,6 +4,7 @@ import type { ContainerCapability } from '../../core/model/container-capabilitie
 import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
 import { nodeRestartEffects, nodeStartEffects, topologyStopEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
+import { openSlots } from '../../core/model/slots/slot-owners';
 import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
@@ -248,12 +249,15 @@ function operationOptionsFor(
       what: joinTexts([done, ...messagesOf(topologyRemarks)], '. ') ?? done,
     };
   };
+  // A master finishes moving its open slots before it stops.
+  const mayMoveSlots = (name === 'stop' || name === 'restart') && openSlots(topology).length > 0;
+  const actionsShownAsSteps = [...expectedEngineActions, ...(mayMoveSlots ? (['slotMove'] as const) : [])];
   return {
     progressTitle,
     intendedEffects: effects?.(topology, allIds),
     takesLock: isExclusive(monitor, topologyNodeIds),
     startsNodes: expectedEngineActions.includes('start'),
-    activityEntry: { nodes: topologyNodeIds, actionsShownAsSteps: expectedEngineActions, describeOutcome },
+    activityEntry: { nodes: topologyNodeIds, actionsShownAsSteps, describeOutcome },
   };
 }
 

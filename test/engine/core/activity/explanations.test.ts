@@ -137,7 +137,7 @@ onServers('redis:8.8', (image) => {
     await told(RegExp(`^${master.name} → ${best.name}: a new master after ([2-9]|\\d\\d)[.\\d]* s$`), 60_000);
     await told(/ is down \(SDOWN: no reply for 2 s\)$/);
     await told(/ is down \(ODOWN: [23], with a quorum of 2\)$/);
-    await told(/: leads the failover, with [23] of 3 votes \| A leader needs 2: /);
+    await told(/ leads the failover, with [23] of 3 votes \| A leader needs 2: /);
     await told(
       `${best.name} is chosen: it has the best priority | Its replica-priority is 10, and that of ${other.name} is 100. | ${ORDER}`,
     );
@@ -184,7 +184,7 @@ onServers('redis:8.8', (image) => {
     const [last, ...others] = withRole('sentinel');
     for (const one of [...others, master]) await kill(one);
     await told(
-      `${last?.name}: aborts the failover of ${master.name}: it got only 1 of 3 votes | ` +
+      `${last?.name} aborted the failover of ${master.name}: it got only 1 of 3 votes | ` +
         'A leader needs 2: a majority of all sentinels, and at least the quorum of 1. | ' +
         'It may try again 10 s after this attempt began: twice failover-timeout.',
     );
@@ -245,7 +245,7 @@ onServers('redis:8.8', (image) => {
     await told(
       `${replica.name} wins the election with 2 of 3 votes, at rank 0 | ${needs} | Rank 0 means that it knew of no replica with a higher offset.`,
     );
-    await told(RegExp(`^a majority of the masters agree that ${master.name} is down \\(FAIL\\)`));
+    await told(RegExp(`^A majority of the masters agree that ${master.name} is down \\(FAIL\\)`));
     expect(activityLogs.latestEntries(t.id, 200).filter(({ takeover }) => takeover)).toHaveLength(1);
   });
 });

@@ -80,12 +80,12 @@ onServers('redis:7.0', (image) => {
       new RegExp(`^${old.name} was killed \\(exit code 137\\)$`),
       // The third may hear of the new master before it has missed the old one.
       /^(sentinel-\d, sentinel-\d|All sentinels): .* is down \(SDOWN: no reply for 2 s\)$/,
-      /^enough sentinels agree /,
+      /^Enough sentinels agree /,
       /voted for sentinel-\d to lead the failover \(epoch \d\)$/,
       /^sentinel-\d: leads/,
       /is chosen/,
       /is master$/,
-      /clients are notified/,
+      / notified clients/,
       / follows/,
       /complete/,
     ]);
@@ -119,7 +119,7 @@ onServers('redis:7.0', (image) => {
     expect(entry && render(entry.what)).toMatch(new RegExp(`^${old.name} → .*: a new master after`));
     expectOrder(words(entry), [
       new RegExp(`^${old.name} was killed`),
-      new RegExp(`^a majority of the masters agree that ${old.name} is down`),
+      new RegExp(`^A majority of the masters agree that ${old.name} is down`),
       /is master, epoch \d+$/,
       /→ .*: \d+ slots \(/,
     ]);

@@ -30,11 +30,11 @@ const PROMOTED = /^((MASTER|PRIMARY) MODE enabled|Failover election won|Taking o
 /** What the activity says, and the line that a server logs about it. */
 const LOGGED: readonly (readonly [said: RegExp, logged: RegExp])[] = [
   [/ is down \(SDOWN/, /^\+sdown/],
-  [/^enough sentinels agree/, /^\+odown/],
-  [/: voted for /, /^\+vote-for-leader/],
-  [/: leads the failover/, /^\+elected-leader/],
-  [/: clients are notified/, /^\+switch-master/],
-  [/^a majority of the masters agree/, /^(Marking node|FAIL message received)/],
+  [/^Enough sentinels agree/, /^\+odown/],
+  [/ voted for /, /^\+vote-for-leader/],
+  [/ leads the failover/, /^\+elected-leader/],
+  [/ notified clients/, /^\+switch-master/],
+  [/^A majority of the masters agree/, /^(Marking node|FAIL message received)/],
   [/: the cluster is down$/, /^Cluster state changed: fail/],
   [/ is master, epoch \d+$/, PROMOTED],
   [/: the connection to \S+ is down$/, /^Connection with (master|primary) lost/],
@@ -44,10 +44,10 @@ const LOGGED: readonly (readonly [said: RegExp, logged: RegExp])[] = [
 const ELECTION: readonly RegExp[] = [
   /was killed|paused$/,
   / is down \(SDOWN/,
-  /^enough sentinels agree|^a majority of the masters agree/,
-  /: leads the failover/,
+  /^Enough sentinels agree|^A majority of the masters agree/,
+  / leads the failover/,
   /^\S+ is master(, epoch \d+)?$/,
-  /: clients are notified/,
+  / notified clients/,
 ];
 
 /** A busy engine reports a start this long after the server has begun to answer, ms. */
@@ -66,7 +66,7 @@ export function misplaced(entries: readonly ActivityEntry[], facts: readonly Fac
     return logged && !facts.some((fact) => logged.test(fact.message) && Math.abs(fact.at - at) <= CLOSE_MS);
   });
   const premature = linesOf(entries).filter(({ at, said }) => {
-    const [, node] = /(\S+) responds again$/.exec(said) ?? [];
+    const [, node] = /(\S+) is responding again$/.exec(said) ?? [];
     return (
       stateOf(node, at, facts)?.message === 'kill' && stateOf(node, at + LATE_MS, facts)?.message === 'kill'
     );
@@ -85,7 +85,7 @@ export function misplaced(entries: readonly ActivityEntry[], facts: readonly Fac
 /** What an operation's entry says, and what the activity says of its effects on the node that it captures. */
 const EFFECTS: readonly (readonly [operation: RegExp, effect: (node: string) => string])[] = [
   [/^(?:Killed|Paused) ([^\s.]+)/, (node) => `^${node} → `],
-  [/^(?:Started|Unpaused) ([^\s.]+)/, (node) => `${node} (responds again|is back in the cluster)$`],
+  [/^(?:Started|Unpaused) ([^\s.]+)/, (node) => `${node} (is responding again|is back in the cluster)$`],
 ];
 
 /** Operations that are listed after something that they caused. @param entries as they are listed, oldest first */
@@ -103,13 +103,13 @@ export const listedAfterEffects = (entries: readonly ActivityEntry[]): string[] 
 /** What opens a trouble of the node that it captures, and what closes that. */
 const TROUBLES: readonly (readonly [opens: RegExp, closes: (node: string) => string])[] = [
   [/^(\S+): the connection to \S+ is down$/, (node) => `^${node} (follows|is connected to|is master)`],
-  [/(\S+) is down \(SDOWN/, (node) => `${node} responds again`],
-  [/(\S+) is not responding(?::| \(PFAIL)/, (node) => `${node} (responds again|is back in the cluster)`],
-  [/^a majority of the masters agree that (\S+)/, (node) => `${node} is back in the cluster`],
+  [/(\S+) is down \(SDOWN/, (node) => `${node} is responding again`],
+  [/(\S+) is not responding(?::| \(PFAIL)/, (node) => `${node} (is responding again|is back in the cluster)`],
+  [/^A majority of the masters agree that (\S+)/, (node) => `${node} is back in the cluster`],
   [/the cluster is down$/, () => 'the cluster is up$'],
   [/^(\S+) was killed/, (node) => `^${node} started`],
   [/^(\S+) paused$/, (node) => `^${node} (unpaused|was killed)`],
-  [/^(\S+): is in TILT/, (node) => `^${node}: is out of TILT`],
+  [/^(\S+) is in TILT/, (node) => `^${node} is out of TILT`],
   [/no new master yet$/, () => '(?!)'],
 ];
 

@@ -182,7 +182,7 @@ test('a failover that several windows have watched is one entry', { tags: ['rele
   for (const app of apps) await see(app, topology, `${old.name} → `);
   // Both windows store their version and read the other's, which must not become a second entry.
   // A window that opens before the end has the last steps as an entry of its own, until it reads the whole.
-  for (const awaited of [/ is master$/, /^the failover is complete$/])
+  for (const awaited of [/ is master$/, /^The failover is complete$/])
     for (const app of apps) {
       const steps = () =>
         entriesIn(app, topology).flatMap(({ steps = [] }) => steps.map(({ what }) => render(what)));

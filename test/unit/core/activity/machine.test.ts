@@ -65,5 +65,7 @@ test('a failover that follows has its cause, and the machine keeps its entry', (
 test('a machine that responds again is one entry; one that was down from the start gets none for being down', () => {
   const look = watch();
   expect(look(1000, [away, away, replica(0)], 'b')).toEqual([]);
-  expect(look(2000, healthy).filter((line) => !line.startsWith('+'))).toEqual(['engine: b responds again']);
+  expect(look(2000, healthy).filter((line) => !line.startsWith('+'))).toEqual([
+    'engine: b is responding again',
+  ]);
 });

@@ -60,3 +60,47 @@ test('the report on programs is part of the migration, unless it is a warning', 
   expect(after('good')).toMatchObject([{ topic: 'slots', programs }]);
   expect(after('warning')).toMatchObject([{ topic: 'slots' }, { severity: 'warning', programs }]);
 });
+
+/** The removal of the master `a`, which takes a minute. */
+const removal = (...steps: ActivityEvent[]): ActivityEvent[] => {
+  const operation = { actionsShownAsSteps: ['slotMove', 'end', 'removal'], nodes: ['t/a'] } as const;
+  return [
+    event(1000, 'removal', { ...operation, state: IN_PROGRESS_STATE }),
+    ...steps,
+    event(61_000, 'removal', { ...operation, replacesStates: [IN_PROGRESS_STATE] }),
+  ];
+};
+
+const slotsFromA = (at: number): ActivityEvent => ({
+  ...moved(at, 'a', 0),
+  subject: 'slots t/a t/c',
+  movedSlots: [[0, 1364]],
+});
+
+test('the slots that another operation moves are its steps, beside those of its containers', () => {
+  const stopped = event(60_000, 'a stopped', { kind: 'engine', groupingAction: 'end', nodes: ['t/a'] });
+  const entries = entriesOf(...removal(slotsFromA(2000), stopped));
+  expect(entries).toMatchObject([{ topic: 'remove' }]);
+  expect(entries[0]?.steps?.map(({ what }) => render(what))).toEqual([
+    'a → c: 1,365 slots (0–1364)',
+    'a stopped',
+  ]);
+});
+
+test.each([
+  ['while it ran', 2000, 'before', 1],
+  ['just after it ended', 62_000, 'after', 1],
+  ['before it began', -60_000, 'before', 2],
+  ['long after it ended', 120_000, 'after', 2],
+] as const)(
+  'slots that a window saw move %s are listed once if another process ran the operation',
+  (_, at, order, entryCount) => {
+    const commandLine = new ActivityLog('.cli');
+    for (const one of removal(slotsFromA(59_000))) commandLine.add(one);
+    const window = new ActivityLog('.window');
+    if (order === 'before') window.add(slotsFromA(at));
+    window.merge(commandLine.sharedEntries());
+    if (order === 'after') window.add(slotsFromA(at));
+    expect(window.latestEntries(10)).toHaveLength(entryCount);
+  },
+);

@@ -50,7 +50,7 @@ test('a node that stops responding is recorded once with the cause, and again wh
   w.round({ 1: silent });
   expect(w.round({ 1: replica(0) })).toEqual([
     'role: n1 is not responding: connection refused',
-    'role: n1 responds again',
+    'role: n1 is responding again',
   ]);
 });
 
@@ -227,10 +227,10 @@ test('cluster: one failover from the first doubt to the slots', () => {
     'failover: n0 → n1: a new master after 3.0 s',
     '+0 n0 is not responding: connection refused',
     '+1000 n1, n2: n0 is not responding (PFAIL)',
-    '+2000 a majority of the masters agree that n0 is down (FAIL)',
+    '+2000 A majority of the masters agree that n0 is down (FAIL)',
     '+2000 n1, n2: the cluster is down',
     '+3000 n1 is master, epoch 0',
-    '+3000 n0 → n1: 8192 slots (0–8191)',
+    '+3000 n0 → n1: 8,192 slots (0–8191)',
     '+3000 n1, n2: the cluster is up',
     'cluster: n0 is back in the cluster',
   ]);
@@ -273,9 +273,9 @@ test('cluster: why a replica was promoted is told before it, whoever was asked f
   expect(w.round({ 2: master(100, [], seen && { ...seen, peers: peers ?? [] }) }, 5)).toEqual([
     'failover: n0 → n1: a new master after 1.0 s',
     '+0 n0 is not responding: connection refused',
-    '+999 a majority of the masters agree that n0 is down (FAIL)',
+    '+999 A majority of the masters agree that n0 is down (FAIL)',
     '+1000 n1 is master, epoch 0',
-    '+1000 n0 → n1: 8192 slots (0–8191)',
+    '+1000 n0 → n1: 8,192 slots (0–8191)',
   ]);
 });
 

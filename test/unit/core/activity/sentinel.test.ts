@@ -33,7 +33,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     expect(gist(entries.map((e) => render(e.what)))).toEqual([
       `${old} → ${promoted}: a new master after T`,
       `${old} started`,
-      `All sentinels: ${old} responds again`,
+      `All sentinels: ${old} is responding again`,
       `${old} is reconfigured as a replica`,
       `${promoted} → ${old}: failed over within T`,
       `${promoted} is reconfigured as a replica`,
@@ -45,30 +45,30 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
       `failover: ${old} → ${promoted}: a new master after T`,
       `${old} was killed (exit code 137)`,
       `All sentinels: ${old} is down (SDOWN: no reply for 1 s)`,
-      `enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
-      `S: requests a failover of ${old}`,
-      'All sentinels: voted for S to lead the failover (epoch 1)',
-      'S: leads the failover',
-      'a replica is being chosen',
+      `Enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
+      `S requests a failover of ${old}`,
+      'All sentinels voted for S to lead the failover (epoch 1)',
+      'S leads the failover',
+      'A replica is being chosen',
       `${promoted} is chosen`,
       `${promoted} is being promoted`,
-      `waiting for ${promoted} to become master`,
+      `Waiting for ${promoted} to become master`,
       `${promoted} is master`,
-      'the other replicas are told to follow the new master',
+      'The other replicas are told to follow the new master',
       `${other} is told to follow the new master`,
-      `All sentinels: clients are notified that ${promoted} is master`,
+      `All sentinels notified clients that ${promoted} is master`,
       `${other} follows the new master`,
-      'the failover is complete',
+      'The failover is complete',
     ]);
   });
 
   test('has five main steps after its cause', () => {
     expect(killed && gist(mainFailoverSteps(killed).map(({ what }) => render(what))).slice(1)).toEqual([
       `All sentinels: ${old} is down (SDOWN: no reply for 1 s)`,
-      `enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
-      'S: leads the failover',
+      `Enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
+      'S leads the failover',
       `${promoted} is master`,
-      `All sentinels: clients are notified that ${promoted} is master`,
+      `All sentinels notified clients that ${promoted} is master`,
     ]);
   });
 
@@ -105,7 +105,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
       expect(gist(told.map((e) => render(e.what)))).toEqual([`${old} → ${promoted}: a new master after T`]);
       // Without logs, as for servers that are watched by address.
       expect(told.flatMap(read).join('\n')).not.toMatch(
-        /clients are notified.*(leads the failover|enough sentinels)/s,
+        / notified clients.*(leads the failover|Enough sentinels)/s,
       );
     },
   );
@@ -119,9 +119,9 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     const told = byHand ? read(byHand) : [];
     expect(gist(told).slice(0, 2)).toEqual([
       `failover: ${promoted} → ${old}: failed over within T`,
-      `S: requests a failover of ${promoted}`,
+      `S requests a failover of ${promoted}`,
     ]);
-    expect(gist(told).at(-1)).toBe('the failover is complete');
+    expect(gist(told).at(-1)).toBe('The failover is complete');
   });
 });
 
@@ -206,7 +206,7 @@ describe('single messages', () => {
     say(activity, '-role-change', `${about} new reported role is slave`);
     say(activity, '+slave', `slave a ${m.container?.ip} ${m.port} @ sessions 10.0.0.9 1`);
     expect(say(activity, '+tilt', '#tilt mode entered')).toEqual([
-      'sentinel: sentinel-1: is in TILT mode (monitors, but takes no action) because its clock jumped or it ran too slowly',
+      'sentinel: sentinel-1 is in TILT mode (monitors, but takes no action) because its clock jumped or it ran too slowly',
     ]);
   });
 });

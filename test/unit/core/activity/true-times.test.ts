@@ -6,6 +6,7 @@ import { EventTimestamper } from '../../../../src/core/activity/event-timestampe
 import { resolvedIncidents } from '../../../../src/core/activity/incidents';
 import { ServerClock } from '../../../../src/core/activity/server-clock';
 import { render, text } from '../../../../src/core/model/text';
+import { activityEventText } from '../../../../src/core/stored/event-texts';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
@@ -144,7 +145,7 @@ test('once the topology is healthy, what a process that has exited left open is 
   );
   for (const at of [9000, 12_000]) window.closeOpenIncidents(resolvedIncidents(healthy, at));
   expect(said(window)[0]).toBe('Failover of n0 aborted');
-  expect(said(window).slice(5)).toEqual(['n0 responds again', 'n1 is connected to n0 again']);
+  expect(said(window).slice(5)).toEqual(['n0 is responding again', 'n1 is connected to n0 again']);
 });
 
 test('a server’s clock is followed as far as its answers prove a difference', () => {
@@ -194,12 +195,12 @@ test('reports are merged only if they say the same', () => {
       kind: 'sentinel',
       reportedBy: by,
       sentinelCount: 3,
-      what: text('monitors {0}', node),
+      what: activityEventText('monitored', node),
     });
   const follows = (at: number, node: string) =>
     event(at, 'follows t/n4', 'new', { what: text('n4 follows {0}', node) });
   expect(said(activityOf(monitors(1, 's1', 'n0'), monitors(2, 's2', 'n1'), monitors(3, 's3', 'n1')))).toEqual(
-    ['s1: monitors n0', 's2, s3: monitors n1'],
+    ['s1 started monitoring n0', 's2, s3 started monitoring n1'],
   );
   expect(said(activityOf(follows(1, 'n0'), follows(3000, 'n1')))).toEqual(['n4 follows n0', 'n4 follows n1']);
 });

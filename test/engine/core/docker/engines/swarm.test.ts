@@ -224,7 +224,7 @@ test('a machine that falls silent is one event within seconds; what is removed m
   await fixture.see(id, 'it is back', 60_000, ({ nodes }) =>
     nodes.every(({ pollResult }) => pollResult.kind === 'data'),
   );
-  expect(events()).toEqual(['machine-2 is not responding: 1 replica', 'machine-2 responds again']);
+  expect(events()).toEqual(['machine-2 is not responding: 1 replica', 'machine-2 is responding again']);
 
   await machine?.unplug();
   const app = { monitor: fixture.monitor, locks: new TopologyLocks(() => 'this test'), log: testLog };

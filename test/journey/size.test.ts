@@ -23,7 +23,10 @@ journey(
     await workbench.dialog('How the nodes are added').getByText('CLUSTER MEET').waitFor();
     await picture('2-steps');
     await workbench.answerDialog('How the nodes are added', 'OK');
-    await workbench.quickInput.row(`Add ${name}-`).and(workbench.page.locator('.focused')).waitFor();
+    await workbench.quickInput
+      .row(`Add the master ${name}-`)
+      .and(workbench.page.locator('.focused'))
+      .waitFor();
     await workbench.quickInput.row('An equal share').waitFor();
     await picture('3-summary');
     await workbench.quickInput.accept();

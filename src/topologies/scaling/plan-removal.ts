@@ -1,4 +1,5 @@
 import { claimedSlotsOf, clusterPeersOf, clusterViewOf, myselfEntryOf } from '../../core/model/cluster-facts';
+import { formatCount } from '../../core/model/format';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
@@ -121,7 +122,7 @@ function drainStep(
   const target = nodes.find((n) => n.id === to)?.name ?? to;
   return createNodeCommandStep(
     node,
-    text('{0} slots move to {1}', countSlots(slots), target),
+    text('{0} slots move to {1}', formatCount(countSlots(slots)), target),
     formatSlots(slots),
   );
 }

@@ -13,7 +13,7 @@ import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { proposeFailover } from '../failover/failover';
 import { describeNodeCommandSteps } from '../failover/failover-plan';
 import { outcomeWithRemarks } from '../operations/activity-entry';
-import { type Proposal, withoutRoutineRemarks } from '../proposal';
+import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
 import { checkNonKeyDataPreserved, checkSlotMoves } from '../slots/check-moves';
 import {
@@ -24,6 +24,7 @@ import {
 } from './add-nodes';
 import type { NodeAdditionPlan, NodeAdditionRequest } from './plan-addition';
 import { type NodeRemovalPlan, planNodeRemoval } from './plan-removal';
+import { additionQuestion, removalSummary } from './questions';
 import { removeNode } from './remove-node';
 
 /** Adds nodes as planned. @returns what was done, in a sentence. @throws Failure, Cancelled; nothing is left behind */
@@ -95,7 +96,11 @@ export async function shrinkTopology(
     intendedEffects: nodeRemovalEffects(topology, nodeIds),
     activityEntry: {
       nodes: nodeIds,
-      actionsShownAsSteps: ['end', 'removal'] as const,
+      actionsShownAsSteps: [
+        'end',
+        'removal',
+        ...(plan.slotMoves.length > 0 ? (['slotMove'] as const) : []),
+      ] as const,
       describeOutcome: describeEnd,
     },
   };
@@ -141,7 +146,7 @@ export async function proposeNodeAddition(
   const plan = await prepareNodeAddition(app.monitor, topology.id, toAdditionRequest(topology, input));
   const nodes = plan.newNodes.map(({ name }) => name);
   return {
-    title: text('Add {0}?', nodes.join(', ')),
+    title: additionQuestion(plan),
     remarks: plan.remarks,
     stepLines: describeNodeCommandSteps(plan.steps),
     run: async (operation) => ({ nodes, summary: await growTopology(app, topology, plan, operation) }),
@@ -203,17 +208,7 @@ export function proposeNodeRemovals(
       plan,
       title: text('Remove {0}?', nodes.join(', ')),
       remarks: plan.remarks,
-      disruptionSummary: [
-        ...(plan.successor ? [text('{0} becomes master first.', plan.successor.name)] : []),
-        ...(plan.slotMoves.length > 0
-          ? [text('Its slots move to other masters first, with their keys.')]
-          : []),
-        text('The containers, their volumes and all their data will be deleted. This cannot be undone.'),
-        ...withoutRoutineRemarks(
-          plan.remarks,
-          text('For 60 s, the other nodes do not let {0} rejoin the cluster', ''),
-        ),
-      ],
+      disruptionSummary: removalSummary(topology, plan),
       stepLines: describeNodeCommandSteps(plan.steps),
       async runPreflightChecks(operation) {
         if (plan.successor)

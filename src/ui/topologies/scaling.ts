@@ -1,5 +1,6 @@
 import { canRemoveNodes } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
 import { describeNode } from '../../core/model/health/describe';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { shortNodeName } from '../../core/model/node-names';
@@ -235,7 +236,11 @@ function removalLabel(plan: NodeRemovalPlan): string {
 function removalDetail(plan: NodeRemovalPlan): Text {
   if (plan.successor) return text('The shard stays, with one node fewer');
   const slotCount = plan.slotMoves.reduce((sum, m) => sum + countSlots(m.slots), 0);
-  return text('{0} slots move to {1} masters, and the shard is removed', slotCount, plan.slotMoves.length);
+  return text(
+    '{0} slots move to {1} masters, and the shard is removed',
+    formatCount(slotCount),
+    plan.slotMoves.length,
+  );
 }
 
 /** Removes the nodes of an interrupted addition, and makes the topology's members forget them if necessary. */

@@ -5,6 +5,7 @@ import { defaultSpec, nodeCount, type TopologyShape } from '../../../../src/core
 import { render } from '../../../../src/core/model/text';
 import type { NodeAdditionRequest } from '../../../../src/topologies/scaling/plan-addition';
 import { planAddition } from '../../../../src/topologies/scaling/plan-addition';
+import { additionQuestion } from '../../../../src/topologies/scaling/questions';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const room = (count: number, first = 7006) => ({
@@ -109,3 +110,13 @@ test.each([
   expect(nodeCount(now)).toBe(count);
   if (now.shape === 'sentinel') expect(now.quorum).toBe(1);
 });
+
+test.each([
+  [0, 'Add the master t-7006?'],
+  [1, 'Add the master t-7006 and its replica t-7007?'],
+  [2, 'Add the master t-7006 and its replicas t-7007, t-7008?'],
+])('the question about a shard with %i replicas says which node is its master', (replicas, question) =>
+  expect(render(additionQuestion(planned(cluster, { kind: 'shard', replicas }, 1 + replicas)))).toBe(
+    question,
+  ),
+);

@@ -3,7 +3,9 @@ import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { NodeSnapshot, PollResult, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { mayHaveLastDataCopy, planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
+import { contextWith } from '../../ui/commands/context';
 
 const ways = (snapshot: TopologySnapshot, id: string) => {
   const removal = planNodeRemoval(snapshot, id);
@@ -14,6 +16,10 @@ const refusal = (snapshot: TopologySnapshot, id: string) => {
   const removal = planNodeRemoval(snapshot, id);
   return removal.kind === 'cannot' ? render(removal.why) : undefined;
 };
+const summary = (snapshot: TopologySnapshot, name: string, strategy: string | number = 1) =>
+  proposeNodeRemovals(contextWith(), snapshot, name, strategy)[0]
+    ?.disruptionSummary?.map((sentence) => render(sentence))
+    .join(' ');
 const silent = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' } as const;
 const watcher = (n: number, quorum = 2): NodeSnapshot =>
   observed(n, sentinel({ quorum }), { intendedRole: 'sentinel', shard: undefined, name: `s${n}` });
@@ -38,6 +44,14 @@ describe('replication', () => {
 
   test('a master is handed over to the most up-to-date replica first', () =>
     expect(ways(group, 't/n0')).toMatchObject([{ strategy: 'failover', successor: { name: 'n1' } }]));
+
+  test('the dialog says that the keys are kept', () => {
+    const deletion = 'The container and its volume will be deleted. This cannot be undone.';
+    expect(summary(group, 'n2')).toBe(`No keys are lost: the remaining nodes have them too. ${deletion}`);
+    expect(summary(group, 'n0')).toBe(
+      `No keys are lost: n1 has them too, and becomes master first. ${deletion}`,
+    );
+  });
 
   test('removing the last replica gives a warning, and removing the last node is refused', () => {
     const two = {
@@ -120,6 +134,26 @@ describe('cluster', () => {
     expect(plans[2]?.nodesToRemove.map((l) => l.name)).toEqual(['n0', 'n3']);
     expect(plans[1]?.slotMoves.map((m) => m.to).sort()).toEqual(['t/n1', 't/n2']);
     expect(plans[1]?.remarks.map((r) => render(r)).join()).toContain('with fewer than 3');
+  });
+
+  test('the dialog for a shard says that its keys are kept, and warns only of data that may be deleted', () => {
+    const kept = 'The keys are kept: first, the slots of n0 move to other masters, with their keys.';
+    const deletion = 'The containers and their volumes will be deleted. This cannot be undone.';
+    expect(summary(cluster, 'n0', 'together')).toContain(`${kept} ${deletion}`);
+    const replicaDown = { ...cluster, nodes: [...cluster.nodes.slice(0, 3), observed(3, silent)] };
+    expect(summary(replicaDown, 'n0', 'together')).toContain(
+      `${kept} n3 is not responding. If it has data that no other node has, that data will be lost. ${deletion}`,
+    );
+  });
+
+  test('the dialog warns if the last copy of a shard’s data may be deleted', () => {
+    const shardDown = {
+      ...cluster,
+      nodes: [observed(0, silent), ...cluster.nodes.slice(1, 3), observed(3, silent)],
+    };
+    expect(summary(shardDown, 'n3')).toMatch(
+      /^n3 may have the last copy .* The container, its volume and all its data will be deleted\./,
+    );
   });
 
   test('its slots move before anybody is stopped, and it is forgotten before its container goes', () => {

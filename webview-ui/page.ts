@@ -96,6 +96,7 @@ const consoleModel = new ConsoleModel(
 const consoleSpace = new ConsoleFitMeasurer();
 let state: PageState = LOADING_STATE;
 let wasTopologyRunning: boolean | undefined;
+let shownReportTime: number | undefined;
 let isHydrationOverdue = false;
 let hydrationTimer: ReturnType<typeof setTimeout> | undefined;
 let view: ViewState = readViewState(vscodeApi.getState(), root.hasAttribute('data-as-table'));
@@ -164,8 +165,10 @@ const pageActions: PageActions = {
     if (currentSlotMoveDraft()) closeSlotMoveForm(() => {});
     const previousDrill = view.drill;
     setView({ ...view, drill: drillTime });
-    if (drillTime === undefined) root.querySelector<HTMLElement>(`[data-drill="${previousDrill}"]`)?.focus();
-    else scrollTo(0, 0);
+    if (drillTime !== undefined) return;
+    // If the report's link is too far down to be seen, the focus stays on the node that `render` has given it to.
+    const link = root.querySelector<HTMLElement>(`[data-drill="${previousDrill}"]`);
+    if (link && link.getBoundingClientRect().bottom <= innerHeight) link.focus({ preventScroll: true });
   },
   showActivityEntry(id) {
     expandActivityEntry(id);
@@ -206,9 +209,13 @@ function showNodeDetails(id: string): void {
 }
 
 function closeReport(): void {
-  if (view.drill === undefined) return;
-  setView({ ...view, drill: undefined });
-  scrollTo(0, 0);
+  if (view.drill !== undefined) setView({ ...view, drill: undefined });
+}
+
+/** The dashboard and the reports share one scroll position, and each is read from its top. */
+function scrollToTopIfReportChanged(reportTime: number | undefined): void {
+  if (reportTime !== shownReportTime) scrollTo(0, 0);
+  shownReportTime = reportTime;
 }
 
 /**
@@ -344,7 +351,9 @@ function pageContent(): readonly VNodeChild[] {
     persistState();
   }
   // A form needs the diagram beside it. If it was opened from a report, closing it returns there.
-  if (context.openDrillReport && !currentSlotMoveDraft())
+  const report = currentSlotMoveDraft() ? undefined : (context.openDrillReport ?? context.openProgramsReport);
+  scrollToTopIfReportChanged(report?.at);
+  if (report && context.openDrillReport)
     return [
       el(
         'div',
@@ -353,7 +362,7 @@ function pageContent(): readonly VNodeChild[] {
         drillReportView(context.openDrillReport, context),
       ),
     ];
-  if (context.openProgramsReport && !currentSlotMoveDraft())
+  if (report && context.openProgramsReport)
     return [
       el(
         'div',

@@ -5,7 +5,7 @@ import { IOREDIS_RECONNECT_CODE } from '../../src/topologies/connection-code/lib
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, report, sidePanel } from './parts';
-import { happened } from './snapshots/activity';
+import { happened, many } from './snapshots/activity';
 import { cluster } from './snapshots/cluster';
 import {
   clusterDrill,
@@ -59,6 +59,7 @@ test('a drill opens from the activity in the place of the picture, and Escape le
   });
   for (const words of [
     'sessions-6379 was killed while clients were writing, and sessions-6380 took over.',
+    'A failed write is not a lost one: the client got an error, and could try again.',
     'considered down after 5.0 s',
     'connect ECONNREFUSED 127.0.0.1:6379',
   ])
@@ -67,6 +68,32 @@ test('a drill opens from the activity in the place of the picture, and Escape le
   expect(await report(o).count()).toBe(0);
   expect(await focused(o)).toBe('Open Report');
   expect(await o.offences()).toEqual([]);
+  await o.close();
+});
+
+test('a report begins at its top, and every way out of it leads to the top of the dashboard', async () => {
+  const o = await open({ height: 500 });
+  const activity = [...drills, ...many(40)];
+  const scrolled = () => o.page.evaluate(() => scrollY);
+  const waysOut = {
+    arrow: () => button(report(o), 'Back to the dashboard').click(),
+    escape: () => o.page.keyboard.press('Escape'),
+    extension: () => o.send({ kind: 'open', closesReport: true }),
+    details: () => o.send({ kind: 'open', detailsNodeId: 'sessions/sessions-6379' }),
+    removal: () => o.show(sentinel(), {}, { activity: many(40) }),
+  };
+  for (const [way, leave] of Object.entries(waysOut)) {
+    await o.show(sentinel(), {}, { activity });
+    await o.page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+    if (await button(sidePanel(o), 'Open Report').count())
+      await button(sidePanel(o), 'Open Report').last().click();
+    else await o.send({ kind: 'open', drillFaultAt: sentinelDrill.at });
+    expect(await scrolled(), way).toBe(0);
+    await o.page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+    await leave();
+    expect.soft(await scrolled(), way).toBe(0);
+    expect.soft(await o.page.locator('[data-node]:focus').count(), way).toBe(1);
+  }
   await o.close();
 });
 

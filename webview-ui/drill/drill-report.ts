@@ -194,12 +194,22 @@ function clientFigures(drill: DrillReport, ...extraFigures: VNode[]): VNode {
   );
 }
 
+/** Without this, failed writes seem to contradict a verdict that nothing was lost. */
+const failedWritesNote = (drill: DrillReport): VNodeChild =>
+  countFailedWrites(drill) > 0 &&
+  el(
+    'p',
+    { class: 'dim figures-note' },
+    t('A failed write is not a lost one: the client got an error, and could try again.'),
+  );
+
 const testClientResults = memoizeLast(
   (drill: DrillReport): VNode =>
     el(
       'div',
       { key: 'evidence' },
       clientFigures(drill, masterFigure(drill)),
+      failedWritesNote(drill),
       testClientsChart(drill),
       drill.programs && programImpactSection(drill.programs),
     ),
@@ -229,6 +239,7 @@ const programResults = memoizeLast((drill: DrillReport): VNode => {
       el('summary', {}, t('Test clients of the drill')),
       el('p', { class: 'dim' }, localize(describeTestClientsOutcome(felt))),
       clientFigures(drill),
+      failedWritesNote(drill),
       testClientsChart(drill),
       clientErrorsSection(drill),
     ),

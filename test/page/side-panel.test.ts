@@ -66,6 +66,33 @@ test('a failover unfolds into its steps, with times after its cause; a pin of th
   await o.close();
 });
 
+test('the arrow that unfolds an entry never stands on a line of its own', async () => {
+  const o = await open();
+  const texts = [
+    'demo-6380 can reach the other nodes again.',
+    'Now served by demo-7012',
+    '节点又能连接其他节点了。',
+  ];
+  const activity = texts.map((key) => ({ ...failover, id: key, what: { key, args: [] } }));
+  await o.show(sentinel(), {}, { activity });
+  expect(await sidePanel(o).locator('.unfold').count()).toBe(3);
+  const loneArrows = await sidePanel(o)
+    .locator('.unfold')
+    .evaluateAll((buttons: HTMLElement[]) =>
+      buttons.flatMap((unfold) =>
+        Array.from({ length: 100 }, (_, i) => 100 + 2 * i).flatMap((width) => {
+          unfold.style.width = `${width}px`;
+          const indent =
+            Number(unfold.querySelector('.sign')?.getBoundingClientRect().left) -
+            unfold.getBoundingClientRect().left;
+          return indent > 8 ? [] : `${unfold.textContent} at ${width} px`;
+        }),
+      ),
+    );
+  expect(loneArrows).toEqual([]);
+  await o.close();
+});
+
 test('an entry gives its reasons, and those of its steps, only once it is opened', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { activity: [wonByPriority, fullResync] });

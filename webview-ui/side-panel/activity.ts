@@ -21,6 +21,7 @@ import { activityEntryIcon } from '../widgets/entry-icon';
 import { icon } from '../widgets/icons';
 import { dataLossActions } from '../widgets/loss-actions';
 import { withUnbreakableNames } from '../widgets/unbreakable-names';
+import { unfoldArrow } from '../widgets/unfold-arrow';
 import { hasRoomBelowDiagram, placeBelowDiagram } from './below';
 
 const FILTERS = ['all', 'failovers', 'engine', 'sentinels', 'roles', 'mine'] as const;
@@ -381,7 +382,7 @@ function entryItem(
             on: { click: toggle },
           },
           ...content,
-          icon(isOpen ? 'chevron-down' : 'chevron-right', 'sign'),
+          unfoldArrow(isOpen),
         ),
     el(
       'time',

@@ -9,6 +9,7 @@ import type { RenderContext } from '../state/render-context';
 import { actionLabel } from '../widgets/action-labels';
 import { iconButton, sectionHeading, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
+import { unfoldArrow } from '../widgets/unfold-arrow';
 import { builtInStepContent, findingNotices } from './built-in-step';
 import { completedStepResult, planStepContent } from './plan-step';
 import { exerciseActionButton, exerciseStepHelp, isTopologyBusy } from './step-help';
@@ -134,7 +135,7 @@ function stepItem(
             on: { click },
           },
           ...title,
-          icon(isExpanded ? 'chevron-down' : 'chevron-right', 'sign'),
+          unfoldArrow(isExpanded),
         )
       : el('p', { key: 'title', class: 'goal' }, ...title),
     ...(isExpanded ? result : []),

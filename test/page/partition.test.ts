@@ -35,6 +35,25 @@ test('a split brain shows what each side believes, the writes at stake, and the 
   await o.close();
 });
 
+test('a side names the nodes that do not reply to it, and does not claim that all reply if it reports none', async () => {
+  const o = await open();
+  const snapshot = splitBrain();
+  const row = () => side(o, 'Cut off').locator(':is(dt, dd):nth-of-type(2)').allTextContents();
+  await o.show(snapshot);
+  expect(await row()).toEqual(['No reply from', 'sessions-6380, sessions-6381']);
+  // After repl-timeout, a master no longer lists its silent replicas.
+  const nodes = snapshot.nodes.map(({ pollResult, ...rest }) => ({
+    ...rest,
+    pollResult:
+      pollResult.kind === 'data'
+        ? { ...pollResult, replication: { ...pollResult.replication, replicas: [] } }
+        : pollResult,
+  }));
+  await o.show({ ...snapshot, nodes });
+  expect(await row()).toEqual(['No reply from', 'none reported']);
+  await o.close();
+});
+
 test('the sides of a cluster dispute the same slots, and each counts the masters that it knows', async () => {
   const o = await open();
   await o.show(clusterSplitBrain());

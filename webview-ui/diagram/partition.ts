@@ -120,7 +120,8 @@ function sideViewList(
     'dl',
     {},
     ...row(isCluster ? t('Masters') : t('Master'), namesOf(orderedMasters), 'believed'),
-    ...row(t('Seen as down'), namesOf(down)),
+    // Nodes report silence only after a timeout, and a master later forgets its silent replicas, so "none" would be false.
+    ...row(t('No reply from'), down.length > 0 ? namesOf(down) : t('none reported')),
     ...(votesLabel
       ? row(
           isCluster ? t('Reaches') : t('Votes'),

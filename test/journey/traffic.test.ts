@@ -11,7 +11,7 @@ journey('start sample traffic on an empty dashboard, change it, and remove it', 
   const dashboard = await Dashboard.open(workbench, name);
   const button = (label: string) => dashboard.frame.getByRole('button', { name: label, exact: true });
   const figures = (says: RegExp) => dashboard.frame.locator('.header .cells', { hasText: says }).waitFor();
-  const unused = /Commands\s*0\/s.*Keys\s*0.*Clients\s*0/;
+  const unused = /Commands\s*0\/s.*Keys\s*0.*Your programs\s*0/;
   await figures(unused);
   await me.picture('1-empty');
 

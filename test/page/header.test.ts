@@ -34,7 +34,7 @@ test('a healthy topology is one sentence and a row of figures that its nodes rep
       Lag: '12 B',
       Keys: '1,000,131',
       Memory: '562 MB',
-      Clients: '24',
+      'Your programs': '24connections',
       'Connect to': '127.0.0.1:7000',
     },
   });

@@ -32,6 +32,7 @@ import { findRecentFailover } from '../state/activity-entries';
 import type { RenderContext } from '../state/render-context';
 import { totalCommandsSparkline } from '../throughput-chart';
 import { actionLabel } from '../widgets/action-labels';
+import { connectionUnit } from '../widgets/connection-unit';
 import { textButton } from '../widgets/controls';
 import { type IconName, icon } from '../widgets/icons';
 import { connectionAddressCell } from './connect';
@@ -399,6 +400,7 @@ function totalsRow(context: RenderContext): VNode {
     dataPollResults: readonly DataNodePollResult[],
     read: (server: DataNodePollResult['server']) => number,
   ) => dataPollResults.reduce((total, { server }) => total + read(server), 0);
+  const connectionCount = sum(pollResults, (s) => s.connectedClients);
   const usedMemoryValues = pollResults.flatMap(({ server }) => server.usedMemory ?? []);
   const lags = respondingNodes.flatMap(({ node }) => lagBytes(node, snapshot) ?? []);
   // A replica that its master does not list has no known lag, and may be far behind.
@@ -419,7 +421,11 @@ function totalsRow(context: RenderContext): VNode {
     usedMemoryValues.length > 0 &&
       labeledValueCell(t('Memory'), formatBytes(usedMemoryValues.reduce((a, b) => a + b))),
     pollResults.length > 0 &&
-      labeledValueCell(t('Clients'), formatLocalNumber(sum(pollResults, (s) => s.connectedClients))),
+      labeledValueCell(
+        t('Your programs'),
+        formatLocalNumber(connectionCount),
+        connectionUnit(connectionCount),
+      ),
     connectionAddressCell(context),
   );
 }

@@ -13,6 +13,7 @@ import { formatLocalNumber, formatTimeOfDay, localizeAndJoin, t } from '../l10n'
 import { nodeRoleLabel, nodeStateLabel } from '../node-table';
 import type { RenderContext } from '../state/render-context';
 import { serverVersionLabel } from '../versions';
+import { connectionUnit } from '../widgets/connection-unit';
 import { describePreviousReplicationId, shortReplicationId } from './replication-ids';
 import { masterReplicationStats, replicaLagStats } from './replication-stats';
 import { type NodeFact, sentinelFacts } from './sentinel-views';
@@ -207,7 +208,12 @@ function loadFacts({ server }: DataNodePollResult): NodeFact[] {
       value: t('{0} per second', formatLocalNumber(server.opsPerSecond)),
       isRarelyNeeded: true,
     },
-    { label: t('Clients'), value: formatLocalNumber(server.connectedClients), isRarelyNeeded: true },
+    {
+      label: t('Your programs'),
+      value: formatLocalNumber(server.connectedClients),
+      detail: connectionUnit(server.connectedClients),
+      isRarelyNeeded: true,
+    },
   ];
 }
 

@@ -230,7 +230,7 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
       text('No replica is in sync for {0}', names),
       ...problems.texts,
       text('all 16384 slots are served'),
-    ];
+    ] as const;
     return createHealth('warning', joinTexts(parts, '; '));
   }
   if (problems.texts.length > 0)

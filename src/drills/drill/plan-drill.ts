@@ -3,6 +3,7 @@ import { containerCapabilities } from '../../core/model/container-capabilities';
 import { formatDuration, formatExactDuration } from '../../core/model/format';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
+import { isPaused } from '../../core/model/node-presence';
 import type { NodeRef } from '../../core/model/node-ref';
 import { type ExpectedRecovery, FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { isMajority } from '../../core/model/sizes';
@@ -71,6 +72,7 @@ export function planDrill(
   nodeTimeoutMs?: number,
   holdMs = DEFAULT_HOLD_LIMIT_MS,
 ): DrillPlan | Text {
+  if (isPaused(node)) return text('{0} is paused', node.name);
   if (possibleFaults(node, snapshot).length === 0) return text('{0} is not running', node.name);
   const faultKind = FAULT_DEFINITIONS[fault];
   const obstacle = faultKind.whyImpossible?.(node, snapshot);

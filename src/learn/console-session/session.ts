@@ -487,6 +487,7 @@ export class ConsoleSession {
 
   #requireTarget({ id, name, container }: NodeSnapshot): ServerTarget {
     const target = this.#app.monitor.targetTo(id);
+    if (container?.state === 'paused') throw new Failure(text('{0} is paused', name));
     if (!target || container?.state !== 'running') throw new Failure(text('{0} is not running', name));
     return target;
   }

@@ -1,4 +1,5 @@
 import { healthIfContainerNotRunning } from '../../core/model/health/node-health';
+import { isPaused } from '../../core/model/node-presence';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, dataNodes, sentinelNodes } from '../../core/model/topology';
@@ -293,7 +294,9 @@ function rememberedNamesWithConsoleNode(
 
 const explainNotRunning = (node: NodeSnapshot): Text | undefined =>
   healthIfContainerNotRunning(node) &&
-  text('{0} is not running: start it, or choose another node', node.name);
+  (isPaused(node)
+    ? text('{0} is paused: unpause it, or choose another node', node.name)
+    : text('{0} is not running: start it, or choose another node', node.name));
 
 function remarkForCommand(command: PastedCommand): Text | undefined {
   // It stays selected: the commands after it would hand over a slot whose keys have not moved.

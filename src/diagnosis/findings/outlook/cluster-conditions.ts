@@ -13,7 +13,7 @@ import {
   checkSeparateContainers,
   type FailoverConditionDefinition,
   isStoppedOrPausedAt,
-  MASTER_NOT_RUNNING_OUTCOME,
+  MASTER_DOWN_OUTCOME,
   newMasterLoginCondition,
   newMasterWritesCondition,
   notCheckedIfCommandUnavailable,
@@ -59,7 +59,7 @@ const majorityCondition: FailoverConditionDefinition = {
       return notCheckedOutcome(
         text('{0} is not available on {1}', 'CLUSTER NODES', joinFirstThreeNames(snapshot.nodes)),
       );
-    if (isElectionDue(snapshot)) return MASTER_NOT_RUNNING_OUTCOME;
+    if (isElectionDue(snapshot)) return MASTER_DOWN_OUTCOME;
     const { all, up, halted } = votingMastersIn(snapshot);
     const remainingVoters = halted.length > 0 ? up.length : Math.max(0, up.length - 1);
     return isMajority(remainingVoters, all.length)

@@ -80,9 +80,9 @@ export function isStoppedOrPausedAt(
 }
 
 /** The failover is due, and only its course will show whether it works. */
-export const MASTER_NOT_RUNNING_OUTCOME: UnconfirmedOutcome = {
+export const MASTER_DOWN_OUTCOME: UnconfirmedOutcome = {
   outcome: 'violated',
-  reason: text('the master is not running, and has not been replaced yet'),
+  reason: text('the master is down, and has not been replaced yet'),
 };
 
 /** Returns “not checked” if the state of any node is unknown. */

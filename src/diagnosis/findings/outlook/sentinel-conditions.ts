@@ -19,7 +19,7 @@ import {
   type FailoverConditionDefinition,
   isStoppedOrPaused,
   isStoppedOrPausedAt,
-  MASTER_NOT_RUNNING_OUTCOME,
+  MASTER_DOWN_OUTCOME,
   newMasterLoginCondition,
   newMasterWritesCondition,
   notCheckedIfCommandUnavailable,
@@ -130,7 +130,7 @@ const monitoringCondition: FailoverConditionDefinition = {
         text('a replica is taken for the master by {0}', names),
       ) ??
       checkSingleMaster(snapshot) ??
-      (isMasterStoppedOrPaused(snapshot) ? MASTER_NOT_RUNNING_OUTCOME : undefined) ??
+      (isMasterStoppedOrPaused(snapshot) ? MASTER_DOWN_OUTCOME : undefined) ??
       checkAllResponded(sentinelNodes(snapshot)) ??
       checkAnySentinelQueried(snapshot)
     );

@@ -282,11 +282,11 @@ test.each([
   ...halts('sentinel', 'n5', /\? Yes$/),
   ...halts('sentinel', 'n1 n2', /\? No: /),
   ...halts('sentinel', 'n2', /\? Yes$/),
-  ...halts('sentinel', 'n0', /\? Unknown: the master is not running, and has not been replaced yet$/),
+  ...halts('sentinel', 'n0', /\? Unknown: the master is down, and has not been replaced yet$/),
   ...halts('cluster', 'n0 n2', /\? No: 1 of 3 masters would be left$/),
   ...halts('cluster', 'n0 n1', /\? No: /),
   ...halts('cluster', 'n1', /\? No: .*n0/),
-  ...halts('cluster', 'n0', /\? Unknown: the master is not running, and has not been replaced yet$/),
+  ...halts('cluster', 'n0', /\? Unknown: the master is down, and has not been replaced yet$/),
   ['sentinel', 'n4 n5', 'silent', silent, /\? Unknown: no answer from n4, n5$/] as const,
   ['cluster', 'n0 n2', 'silent', silent, /\? Unknown: no answer from n0, n2$/] as const,
 ])(

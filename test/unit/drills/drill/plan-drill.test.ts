@@ -94,6 +94,12 @@ describe('a plan', () => {
     expect(planned(planDrill(t, first(t), 'restart')).maxFaultMs).toBe(5000);
   });
 
+  test('is refused for a paused node, which is not called stopped', () => {
+    const paused = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'paused' } });
+    const t = topology('replication', [observed(0, master()), paused]);
+    expect(refusal(planDrill(t, paused, 'kill'))).toBe('n1 is paused');
+  });
+
   test('is refused for a stopped node, and if no master responds', () => {
     const stopped = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
     const t = topology('replication', [observed(0, master()), stopped]);

@@ -221,19 +221,18 @@ test('nothing in a shell loop runs, and what follows the loop does', () => {
   expect(rows('$ for i in 1 2; do\n> ping\n127.0.0.1:6380> get b')).toEqual(['n1> get b']);
 });
 
-test('a command for a stopped node cannot run', () => {
+test.each([
+  ['exited', 'is not running: start it'],
+  ['paused', 'is paused: unpause it'],
+] as const)('a command for a node that is %s cannot run', (state, words) => {
   const running = withSentinels();
-  const stopped = observed(
-    1,
-    { kind: 'notRunning', since: 1 },
-    { port: 6380, container: { state: 'exited', status: 'Exited (137)' } },
-  );
+  const stopped = observed(1, { kind: 'notRunning', since: 1 }, { port: 6380, container: { state } });
   expect(
     rows('127.0.0.1:6380> get a\n127.0.0.1:6381> get a', {
       ...running,
       nodes: running.nodes.with(1, stopped),
     }),
-  ).toEqual(['n1> get a (n1 is not running: start it, or choose another node)', 'n2> get a']);
+  ).toEqual([`n1> get a (n1 ${words}, or choose another node)`, 'n2> get a']);
 });
 
 test('a password from the pasted text is pointed out, and is not set unless the user selects that', () => {

@@ -125,7 +125,10 @@ describe('the assistant’s tools', function () {
     assert.match(asked.message, /Clients should only have to wait until \S+ has restarted/);
     assert.match(asked.message, /Restarting \S+\n/);
     const report = await call('drill', wish);
-    assert.match(report, /was restarted: clients could not write for .+, no acknowledged write was lost\./);
+    assert.match(
+      report,
+      /was restarted: clients could not write for .+, and no acknowledged write was lost\./,
+    );
     assert.match(report, /## Impact on clients/);
     await assert.rejects(call('drill', { topology: id, fault: 'flood' }), /not one of kill, freeze/);
   });

@@ -45,7 +45,7 @@ export class Handover {
     const { workbench, testbed } = this.#me;
     const [from, to] = [this.#from.name, this.#to.name];
     const result = new RegExp(
-      `${to} is now master; writes paused for \\d+(\\.\\d+)? m?s, and nothing was lost\\.`,
+      `${to} is now master; nothing was lost\\. Writes paused for \\d+(\\.\\d+)? m?s\\.`,
     );
     await workbench.dismissResult(result);
     await dashboard.happened(result).first().waitFor();

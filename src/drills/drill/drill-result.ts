@@ -138,7 +138,7 @@ export function describeDrillOutcome(drill: DrillOutcome): Text {
     waitMs === 0
       ? text('clients were not affected')
       : text('clients could not write for {0}', formatDuration(waitMs));
-  return text('{0}: {1}, {2}.', describeFault(drill), waitText, describeLoss(felt));
+  return text('{0}: {1}, and {2}.', describeFault(drill), waitText, describeLoss(felt));
 }
 
 /** Sums up a drill's effect on clients, as a headline. */

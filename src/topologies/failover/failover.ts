@@ -124,6 +124,7 @@ export function describeFailoverOutcome(outcome: FailoverOutcome): Text {
   return (remarks && joinTexts([describeHeadline(outcome), remarks], ' ')) ?? describeHeadline(outcome);
 }
 
+/** The loss comes first, because VS Code shows only about 60 characters of a notification. */
 function describeHeadline({
   to,
   writesPausedMs,
@@ -132,10 +133,7 @@ function describeHeadline({
   evictedKeys,
 }: FailoverOutcome): Text {
   if (lostBytes === undefined) {
-    const promotedMessage = text(
-      '{0} is now master; writes that the old master had not replicated are lost.',
-      to,
-    );
+    const promotedMessage = text('{0} is now master; unreplicated writes are lost.', to);
     if (unreconfiguredOldMaster === undefined) return promotedMessage;
     return text(
       '{0} {1} has no configuration file that could be changed, so Docker would start it as a second master. Use {3}, which makes it a replica of {2}.',
@@ -145,16 +143,10 @@ function describeHeadline({
       userActionTitle('startNode'),
     );
   }
-  if (evictedKeys)
-    return text('{0} is now master; writes paused for {1}.', to, formatDuration(writesPausedMs));
-  const lossMessage =
+  const lostWrites =
     lostBytes === 0 ? text('nothing was lost') : text('up to {0} were lost', formatBytes(lostBytes));
-  return text(
-    '{0} is now master; writes paused for {1}, and {2}.',
-    to,
-    formatDuration(writesPausedMs),
-    lossMessage,
-  );
+  const loss = evictedKeys ? text('keys were evicted') : lostWrites;
+  return text('{0} is now master; {1}. Writes paused for {2}.', to, loss, formatDuration(writesPausedMs));
 }
 
 export interface FailoverProposal extends Proposal<FailoverOutcome> {

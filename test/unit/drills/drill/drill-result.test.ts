@@ -39,17 +39,17 @@ describe('the outcome in a sentence, and the verdict', () => {
   test.each([
     [
       result(felt('a')),
-      'a was killed: clients were not affected, no acknowledged write was lost.',
+      'a was killed: clients were not affected, and no acknowledged write was lost.',
       'Clients were not affected, and nothing was lost',
     ],
     [
       result(felt('a', { ...waited, lost: 1 }), felt('b')),
-      'a was killed: clients could not write for 6.4 s, 1 acknowledged write was lost.',
+      'a was killed: clients could not write for 6.4 s, and 1 acknowledged write was lost.',
       'Clients could not write to a for 6.4 s, and 1 acknowledged write was lost',
     ],
     [
       result(felt('a', { ...waited, lost: undefined })),
-      'a was killed: clients could not write for 6.4 s, it is unknown whether data was lost.',
+      'a was killed: clients could not write for 6.4 s, and it is unknown whether data was lost.',
       'Clients could not write for 6.4 s, and it is unknown whether data was lost',
     ],
   ])('%#', (outcome, sentence, verdict) => {

@@ -126,7 +126,7 @@ async function startTraffic(
         ...finalCounts,
         reason,
         summary,
-        removedKeys: shouldRemoveKeys ? await removeSampleKeys(app, id, senderId) : 0,
+        removedKeys: shouldRemoveKeys ? await removeSampleKeys(app, id, reason === 'stopped', senderId) : 0,
       };
     });
   const runningTraffic: RunningTraffic = {
@@ -141,22 +141,39 @@ async function startTraffic(
   return runningTraffic;
 }
 
+/** Whether this or any other window or process is sending sample traffic. */
+export const hasSampleTraffic = ({ id, nodes }: TopologySnapshot): boolean =>
+  trafficSenders.has(id) ||
+  nodes.some(({ pollResult }) => pollResult.kind === 'data' && pollResult.server.sampleTraffic);
+
 /** Stops the sample traffic of any window or process, and deletes its keys. @returns their number @throws Failure */
-export async function stopTrafficAndRemoveKeys(app: Application, { id }: TopologySnapshot): Promise<number> {
-  await trafficSenders.get(id)?.stop('keep');
-  return removeSampleKeys(app, id);
+export async function stopTrafficAndRemoveKeys(
+  app: Application,
+  topology: TopologySnapshot,
+): Promise<number> {
+  const hadTraffic = hasSampleTraffic(topology);
+  await trafficSenders.get(topology.id)?.stop('keep');
+  return removeSampleKeys(app, topology.id, hadTraffic);
 }
 
-async function removeSampleKeys(app: Application, id: string, senderId?: string): Promise<number> {
+async function removeSampleKeys(
+  app: Application,
+  id: string,
+  mentionsStop: boolean,
+  senderId?: string,
+): Promise<number> {
   const removedCount = await deleteSampleData(app.monitor, id, senderId);
-  if (removedCount > 0) logActivity(app, id, describeSampleRemoval(removedCount));
+  if (removedCount > 0) logActivity(app, id, describeSampleRemoval(removedCount, mentionsStop));
   return removedCount;
 }
 
-export const describeSampleRemoval = (keyCount: number): Text =>
-  keyCount === 0
-    ? text('There is no sample data')
+/** @param mentionsStop whether traffic was stopped, and no other message says so */
+export function describeSampleRemoval(keyCount: number, mentionsStop = false): Text {
+  if (keyCount === 0) return mentionsStop ? END_MESSAGES.stopped : text('There is no sample data');
+  return mentionsStop
+    ? text('Sample traffic stopped, and its {0} keys were removed', formatCount(keyCount))
     : text('Sample data removed: {0} keys', formatCount(keyCount));
+}
 
 const logActivity = ({ activity }: Application, id: string, what: Text): void =>
   activity.addEvent(id, { severity: 'info', what, nodes: [] });

@@ -5,6 +5,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {
   describeSampleRemoval,
+  hasSampleTraffic,
   proposeTraffic,
   stopTrafficAndRemoveKeys,
   trafficRateProblem,
@@ -51,10 +52,11 @@ export const chooseTrafficCommand: CommandHandler = async (baseContext, args) =>
 export const removeTrafficCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to remove the sample data from');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'running');
+  const hadTraffic = hasSampleTraffic(topology);
   const removedKeys = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
     stopTrafficAndRemoveKeys(context, topology),
   );
-  window.setStatusBarMessage(localize(describeSampleRemoval(removedKeys)), 5000);
+  window.setStatusBarMessage(localize(describeSampleRemoval(removedKeys, hadTraffic)), 5000);
 };
 
 async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {

@@ -121,6 +121,9 @@ describe('replication', () => {
     expect(total('connectedClients')).toBe(0);
     expect(await stopTrafficAndRemoveKeys(app, topology())).toBe(1000);
     expect(await running.whenEnded).toMatchObject({ reason: 'stopped' });
+    expect(app.activity.latestEntries(topology().id, 5).map(({ what }) => what.key)).toContain(
+      'Sample traffic stopped, and its {0} keys were removed',
+    );
     expect((await keys()).sort()).toEqual(own);
   });
 

@@ -171,7 +171,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'Manual',
     commands: {
       'redisTopologyLab.help':
-        'Opens this manual, also offline. A key binding may pass a page and section, such as `guide.md#split-the-network`.',
+        'Opens this manual, even when you are offline. A key binding may pass a page and section, such as `guide.md#split-the-network`.',
     },
   },
   {

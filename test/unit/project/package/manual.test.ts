@@ -46,6 +46,19 @@ test('every link and picture of the manual leads to something in the VSIX', () =
   expect(targets.filter((target) => !isInVsix(target))).toEqual([]);
 });
 
+test('no sentence leads to a picture that the VSIX leaves out', () => {
+  const dangling = [...pages].flatMap(([page, markdown]) =>
+    (markdown.match(/^.*[:：](?=\n{3})/gm) ?? []).map((line) => `${page}: ${line}`),
+  );
+  expect(dangling).toEqual([]);
+});
+
+test.each(['docs/guide.md', 'docs/guide.zh-cn.md'])('%s begins with links to all its sections', (page) => {
+  const [opening = ''] = readText(page).split('\n## ');
+  const sections = readText(page).match(/^## .+/gm) ?? [];
+  expect(opening.match(/(?<=\]\(#)[^)]+/g)).toEqual(anchorsOf(sections.join('\n')));
+});
+
 test('a message that mentions the manual names a section, in Chinese too', () => {
   const chinese = readJson<Record<string, string>>('l10n/bundle.l10n.zh-cn.json');
   const calls = sourceFiles('src', 'webview-ui').flatMap((file) => [

@@ -17,7 +17,7 @@ import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
 import { assertPartitionPossible, cutOffNodes } from './cut-off-nodes';
 import { detectPartition } from './find-partition';
-import { mastersAtRisk, type NodeAtRisk, planHeal } from './plan-heal';
+import { type HealPlan, mastersAtRisk, type NodeAtRisk, planHeal } from './plan-heal';
 import { mastersReplaceableInPartition, planPartition } from './plan-partition';
 import { storeDataLosses } from './restarted-masters';
 import {
@@ -156,6 +156,7 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
   return {
     title: text('Heal the partition of {0}?', topology.name),
     remarks: risksToBackUp.map(describeDataAtRisk),
+    ...(risksToBackUp.length === 0 && { disruptionSummary: describeHealWithoutLoss(plan, partitionedNodes) }),
     stepLines: [
       ...lineIfAnyNodes(masters, (names) =>
         text('Pause writes on {0} until the nodes agree on their masters', names),
@@ -189,6 +190,26 @@ export async function proposeHeal(app: Application, listedTopology: TopologySnap
         return { ...result, losses, summary: result.nodes.length > 0 ? summary : notPartitionedMessage };
       }),
   };
+}
+
+/** What healing does if no node is known to have writes that it would discard. */
+function describeHealWithoutLoss(plan: HealPlan, cutOffNodes: readonly NodeSnapshot[]): Text[] {
+  const masters = mastersAtRisk(plan);
+  return [
+    cutOffNodes.length > 0
+      ? text('{0} will be reconnected to the other nodes.', joinNames(cutOffNodes))
+      : text('No node is cut off anymore. What is left of the partition will be cleaned up.'),
+    ...plan.nodesAtRisk.flatMap(({ node, replacingMaster }) =>
+      replacingMaster && masters.includes(node)
+        ? text(
+            '{0} will become a replica of {1}, which has all of its writes so far.',
+            node.name,
+            replacingMaster.name,
+          )
+        : [],
+    ),
+    ...(plan.stoppedNodes.length > 0 ? [text('{0} will be started.', joinNames(plan.stoppedNodes))] : []),
+  ];
 }
 
 interface NodeAtRiskWithWrites extends NodeAtRisk {

@@ -18,14 +18,20 @@ export async function confirmInDialog(
 ): Promise<void> {
   const showDialog = (detail: string, ...buttons: string[]) =>
     window.showWarningMessage(localize(title), { modal: true, detail }, confirmLabel, ...buttons);
-  const briefDetail = brief.map(localize).join('\n');
-  const fullDetail = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
+  const briefDetail = brief.map(localizeAsSentence).join('\n');
+  const fullDetail = [...remarks.map(localizeAsSentence), '', ...lines.map(localize)].join('\n').trim();
   const detailsButton = t('Show Details');
   let answer = await (fullDetail === briefDetail
     ? showDialog(briefDetail)
     : showDialog(briefDetail, detailsButton));
   if (answer === detailsButton) answer = await showDialog(fullDetail);
   if (answer !== confirmLabel) throw new Cancelled();
+}
+
+/** Some remarks are also items of lists, and so have no full stop. One that only quotes names or settings needs none. */
+function localizeAsSentence(remark: Text): string {
+  const line = localize(remark);
+  return remark.key === '{0}' || /[.!?:…。！？：]$/.test(line) ? line : t('{0}.', remark);
 }
 
 /** Asks in a dialog that has no further details. @returns the button that was chosen @throws Cancelled */

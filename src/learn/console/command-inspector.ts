@@ -84,15 +84,24 @@ export class CommandInspector {
         if (this.monitor.now() > deadline) return 'behind';
       }
     };
-    const replicas = topology.nodes.filter(
-      (one) =>
-        observedRole(one) === 'replica' && one.id !== node.id && rootMaster(one, topology)?.id === node.id,
+    const replicasIn = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+      snapshot.nodes.filter(
+        (one) =>
+          observedRole(one) === 'replica' && one.id !== node.id && rootMaster(one, snapshot)?.id === node.id,
+      );
+    const replicaStops = await Promise.all(
+      replicasIn(topology).map(async (replica) => ({
+        node: replica.name,
+        seen: await waitForReplica(replica),
+      })),
+    );
+    // A replica that has turned to another master meanwhile is not behind: it will never get the key.
+    const remainingNames = replicasIn(this.monitor.store.get(topology.id) ?? topology).map(
+      ({ name }) => name,
     );
     return [
       { node: node.name, seen: sourceState.exists ? 'stored' : 'absent' },
-      ...(await Promise.all(
-        replicas.map(async (replica) => ({ node: replica.name, seen: await waitForReplica(replica) })),
-      )),
+      ...replicaStops.filter((stop) => stop.seen !== 'behind' || remainingNames.includes(stop.node)),
     ];
   }
 

@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { createHeadlessApplication } from '../../../../src/features';
+import { CommandInspector } from '../../../../src/learn/console/command-inspector';
 import { findServerCommandInfo } from '../../../../src/learn/console/command-list';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -109,6 +110,20 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
     expect(await seen('SET k new')).toEqual(['stored', 'behind']);
     await fixture.run(me.node(1), 'CONFIG', 'SET', 'masterauth', PASSWORD);
     await expect.poll(() => seen('DEL k'), PATIENCE).toEqual(['absent', 'absent']);
+  });
+
+  test('a replica that has left its master since the command is not said to be behind', async () => {
+    const before = await fixture.monitor.queryNodesOrThrow(await create());
+    const [master, replica] = before.nodes;
+    if (!master || !replica) throw new Error('no two nodes');
+    await fixture.run(replica, 'REPLICAOF', 'NO', 'ONE');
+    await fixture.run(master, 'SET', 'k', 'v');
+    await fixture.monitor.queryNodesOrThrow(before.id);
+    const inspector = new CommandInspector(fixture.monitor);
+    onTestFinished(() => inspector.close());
+    expect(await inspector.traceKeyToReplicas(before, master, 0, Buffer.from('k'))).toEqual([
+      { node: master.name, seen: 'stored' },
+    ]);
   });
 
   test('canceling unblocks the server and keeps the database; a lost transaction stops the next command', async () => {

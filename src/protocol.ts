@@ -14,6 +14,7 @@ import type {
 import type { Text } from './core/model/text';
 import {
   type Guard,
+  isBoolean,
   isNumber,
   isString,
   listOf,
@@ -164,6 +165,8 @@ export type MessageToPage =
   | { readonly kind: 'gone' }
   /** The engine is not responding, so the page shows stale data; undefined once it responds again. */
   | { readonly kind: 'engine'; readonly engineError: Text | undefined }
+  /** Whether the editor is waiting for the user to answer a question. */
+  | { readonly kind: 'asking'; readonly isAsking: boolean }
   /** A call is still in progress; sent every {@link CALL_HEARTBEAT_INTERVAL_MS} until the reply. */
   | { readonly kind: 'working'; readonly id: number }
   | { readonly kind: 'reply'; readonly id: number; readonly result: PageCallResult };
@@ -259,6 +262,7 @@ const GUARDS_BY_KIND: Readonly<Record<MessageToPage['kind'], Guard>> = {
   outages: objectWith({ outages: listOf(Array.isArray) }),
   gone: isRecord,
   engine: isRecord,
+  asking: objectWith({ isAsking: isBoolean }),
   working: objectWith({ id: Number.isSafeInteger }),
   reply: objectWith({ id: Number.isSafeInteger, result: isRecord }),
 };

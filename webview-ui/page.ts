@@ -276,6 +276,10 @@ function onMessage(message: MessageToPage): void {
     extensionCalls.resolveCall(message.id, message.result);
     return;
   }
+  if (message.kind === 'asking') {
+    runningActions.setAsking(message.isAsking);
+    return;
+  }
   if (message.kind === 'working') {
     extensionCalls.onHeartbeat(message.id);
     return;

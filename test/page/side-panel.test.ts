@@ -313,6 +313,19 @@ test.each([
   await o.close();
 });
 
+test('an action is not said to be in progress while the editor asks about it', async () => {
+  const o = await open(NO_CONSOLE);
+  await o.show(replication());
+  await node(o, 'cache-6379').click();
+  await button(sidePanel(o), 'Stop').click();
+  await expect.poll(() => status(o).textContent()).toContain('Stop: in progress');
+  await o.send({ kind: 'asking', isAsking: true });
+  await expect.poll(() => o.page.locator('.running').textContent()).toBe('');
+  await o.send({ kind: 'asking', isAsking: false });
+  await expect.poll(() => status(o).textContent()).toContain('Stop: in progress');
+  await o.close();
+});
+
 test('the page waits for a command as long as the extension works on it, and calls silence no failure', async () => {
   const o = await open({ ...NO_CONSOLE, clock: true });
   await o.show(replication());

@@ -74,7 +74,7 @@ export function runningActionNote(runningAction: RunningAction | undefined): VNo
     'div',
     { key: 'running', class: 'running', role: 'status' },
     runningAction?.kind === 'running' &&
-      (runningAction.isExtensionUnresponsive || !startsWithPrompt) &&
+      (runningAction.isExtensionUnresponsive || !(startsWithPrompt || runningAction.isAsking)) &&
       el(
         'p',
         { key: 'doing' },

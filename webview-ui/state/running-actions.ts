@@ -7,6 +7,8 @@ export type RunningAction =
       readonly kind: 'running';
       readonly action: PageCommandCall['action'];
       readonly isExtensionUnresponsive?: boolean;
+      /** Whether the editor is waiting for the user, who may not have agreed to the action yet. */
+      readonly isAsking?: boolean;
     }
   | {
       readonly kind: 'failed';
@@ -38,6 +40,7 @@ const FAILURE_DISPLAY_DURATION_MS = 120_000;
 /** Tracks one action for each node, one for the topology and one for reports. */
 export class RunningActions {
   private readonly actionsByOwner = new Map<string, RunningAction>();
+  private isAsking = false;
 
   constructor(
     private readonly callHost: (
@@ -53,9 +56,15 @@ export class RunningActions {
    */
   actionOf(owner = '', reportTime?: number): RunningAction | undefined {
     const action = this.actionsByOwner.get(owner);
+    if (action?.kind === 'running') return { ...action, isAsking: this.isAsking };
     const hasFailedElsewhere =
       reportTime !== undefined && action?.kind === 'failed' && action.reportTime !== reportTime;
     return hasFailedElsewhere ? undefined : action;
+  }
+
+  setAsking(isAsking: boolean): void {
+    this.isAsking = isAsking;
+    this.onChange();
   }
 
   /** @param reportTime identifies the open report */

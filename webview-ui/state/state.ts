@@ -116,6 +116,7 @@ export function applyMessageToState(state: PageState, message: MessageToPage): P
     case 'console':
     case 'open':
     case 'selected':
+    case 'asking':
     case 'working':
     case 'reply':
       return state;

@@ -23,6 +23,7 @@ import {
   readConsoleLayout,
   type TopologyPageCall,
 } from '../../protocol';
+import { onAskingChange } from '../core/dialogs/open-questions';
 import { t } from '../core/localize';
 import type { NotificationButton } from '../core/notice';
 import { DashboardDrillSelector } from '../drills/dashboard-drill';
@@ -131,8 +132,9 @@ export class DashboardPanel implements vscode.Disposable {
       // A page that is loaded later asks for a replay.
       if (this.#isVisible) this.#post({ kind: 'console', ...change });
     });
+    const unsubscribeAsking = onAskingChange((isAsking) => this.#post({ kind: 'asking', isAsking }));
     this.#subscriptions = [
-      ...[unsubscribeConsole ?? [], unsubscribe, unsubscribeSources]
+      ...[unsubscribeConsole ?? [], unsubscribeAsking, unsubscribe, unsubscribeSources]
         .flat()
         .map((dispose) => new vscode.Disposable(dispose)),
       panel.webview.onDidReceiveMessage((message) => this.#onMessage(message)),

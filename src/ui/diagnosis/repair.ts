@@ -33,6 +33,7 @@ import { fixFilesCommand, offerPatch, warnOfNextStartProblems } from '../compose
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirmAndRunProposal } from '../core/dialogs/confirm';
 import { openDashboardButton, showInfoNotification } from '../core/dialogs/inform';
+import { awaitAnswer } from '../core/dialogs/open-questions';
 import { pickTopology, pickTopologyToRead } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
@@ -92,11 +93,8 @@ export async function askToWriteTestKeys({ name, shape }: TopologySnapshot): Pro
     t('With Read Only, nothing is written.'),
   ].join(' ');
   const message = t('{0} was not created by this extension. May the check write to it?', name);
-  const answer = await window.showInformationMessage(
-    message,
-    { modal: true, detail },
-    writeLabel,
-    readOnlyLabel,
+  const answer = await awaitAnswer(
+    window.showInformationMessage(message, { modal: true, detail }, writeLabel, readOnlyLabel),
   );
   if (!answer) throw new Cancelled();
   return answer === writeLabel;

@@ -5,6 +5,7 @@ import { type Text, text } from '../../../core/model/text';
 import type { Confirmation, Proposal } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
+import { awaitAnswer } from './open-questions';
 import { type ProgressAction, withNotificationProgress } from './progress';
 
 /**
@@ -17,7 +18,9 @@ export async function confirmInDialog(
   confirmLabel: string,
 ): Promise<void> {
   const showDialog = (detail: string, ...buttons: string[]) =>
-    window.showWarningMessage(localize(title), { modal: true, detail }, confirmLabel, ...buttons);
+    awaitAnswer(
+      window.showWarningMessage(localize(title), { modal: true, detail }, confirmLabel, ...buttons),
+    );
   const briefDetail = brief.map(localizeAsSentence).join('\n');
   const fullDetail = [...remarks.map(localizeAsSentence), '', ...lines.map(localize)].join('\n').trim();
   const detailsButton = t('Show Details');
@@ -40,7 +43,7 @@ export async function askInDialog(
   detail: string | undefined,
   ...buttons: string[]
 ): Promise<string> {
-  const answer = await window.showWarningMessage(question, { modal: true, detail }, ...buttons);
+  const answer = await awaitAnswer(window.showWarningMessage(question, { modal: true, detail }, ...buttons));
   if (!answer) throw new Cancelled();
   return answer;
 }

@@ -1,6 +1,7 @@
 import { type InputBoxOptions, type QuickPickItem, type QuickPickOptions, window } from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
 import { onlyItem } from '../../../core/model/util/collections';
+import { awaitAnswer } from './open-questions';
 
 /**
  * Asks for one item, in a list that stays open when it loses the focus. When a list closes, VS Code returns the focus to the
@@ -11,7 +12,7 @@ export async function quickPick<T extends QuickPickItem>(
   items: readonly T[],
   options: QuickPickOptions,
 ): Promise<T> {
-  const picked = await window.showQuickPick(items, { ...options, ignoreFocusOut: true });
+  const picked = await awaitAnswer(window.showQuickPick(items, { ...options, ignoreFocusOut: true }));
   if (!picked) throw new Cancelled();
   return picked;
 }
@@ -38,12 +39,12 @@ export async function quickPickMany<T extends QuickPickItem>(
     input.onDidHide(() => reject(new Cancelled()));
     input.show();
   });
-  return selection.finally(() => input.dispose());
+  return awaitAnswer(selection).finally(() => input.dispose());
 }
 
 /** Asks for a line of text, in a box that stays open for the same reason as {@link quickPick}. @throws Cancelled */
 export async function inputBox(options: InputBoxOptions): Promise<string> {
-  const input = await window.showInputBox({ ...options, ignoreFocusOut: true });
+  const input = await awaitAnswer(window.showInputBox({ ...options, ignoreFocusOut: true }));
   if (input === undefined) throw new Cancelled();
   return input;
 }
@@ -90,5 +91,5 @@ export async function quickPickWhileLoading<T extends QuickPickItem>(
     // VS Code ignores changes to an input that has been disposed.
     allItems.then(replaceItems, reject);
   });
-  return selection.finally(() => input.dispose());
+  return awaitAnswer(selection).finally(() => input.dispose());
 }

@@ -9,6 +9,7 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { TopologyStore } from '../../../../src/core/monitor/store';
 import { type PageCall, parseMessageToPage } from '../../../../src/protocol';
+import { askInDialog } from '../../../../src/ui/core/dialogs/confirm';
 import { PageFailure } from '../../../../src/ui/dashboard/panel';
 import { createPanelBackends, DashboardPanels } from '../../../../src/ui/dashboard/panels';
 import { env, fakePanel, l10n, openedPanels, restoring, Uri } from '../../../fixtures/offline/fake-vscode';
@@ -190,6 +191,12 @@ test('a page is told every 10 s that its call is being worked on, until it is an
   finish();
   await vi.advanceTimersByTimeAsync(60_000);
   expect(panel.sent.slice(20)).toEqual([{ kind: 'reply', id: 1, result: { ok: true } }]);
+});
+
+test('a page is told when a dialog opens and when it closes', async () => {
+  setUp(vi.fn()).panels.open('t1');
+  await expect(askInDialog('Go?', undefined, 'Go')).rejects.toBeInstanceOf(Cancelled);
+  expect(only(openedPanels).sent).toEqual([true, false].map((isAsking) => ({ kind: 'asking', isAsking })));
 });
 
 test('a page that was made anew is not given the reply to a call of the one before', async () => {

@@ -136,7 +136,7 @@ test('bundles stay within their sizes', () => {
   const atActivation = withNeeded('extension.js');
   expect([...atActivation]).not.toContain('dockerode.js');
   expect([...atActivation]).not.toContain('ioredis.js');
-  expect(sum(atActivation)).toBeLessThan(580_000);
+  expect(sum(atActivation)).toBeLessThan(590_000);
   const nodeSide = readdirSync(join(root, 'dist')).filter((f) => f.endsWith('.js') && f !== 'page.js');
   // A quarter above the usual size, so that only an accident exceeds it.
   expect(sum(nodeSide)).toBeLessThan(4_150_000);

@@ -13,12 +13,9 @@ import { messageOf, type Say } from '../lab/say';
 import { EVENTS, type EventDelays, Failovers } from './tree/failovers';
 
 const RUNS = 7;
-const CLICKS = 50;
-/** A click beside the busy loops takes several seconds. */
-const BUSY_CLICKS = Number(process.env.LAB_BUSY_CLICKS ?? 15);
 const LOADS = [
-  { loops: 0, goalMs: 300, clicks: CLICKS - BUSY_CLICKS },
-  { loops: 20, goalMs: 1000, clicks: BUSY_CLICKS },
+  { loops: 0, goalMs: 300, clicks: 0 },
+  { loops: 20, goalMs: 1000, clicks: 50 },
 ] as const;
 
 /** A click that asked which node has also reached the node that was then chosen. */
@@ -48,7 +45,7 @@ export async function run(say: Say): Promise<BenchResult> {
           const runs: EventDelays[] = [];
           while (runs.length < RUNS) runs.push(await failovers.runOne());
           rows.push(...delayRows(runs, loops, goalMs, say));
-          outcomes.push(...(await clickDuringFailovers(workbench, failovers, clicks, say)));
+          if (clicks > 0) outcomes.push(...(await clickDuringFailovers(workbench, failovers, clicks, say)));
         });
     });
     return { section: editor === 'newest' ? 'tree' : 'tree-oldest', rows: [...rows, ...clickRows(outcomes)] };
@@ -68,7 +65,7 @@ async function openDashboardWithTraffic(workbench: Workbench, name: string): Pro
 async function besideBusyLoops(count: number, measure: () => Promise<void>): Promise<void> {
   // They end by themselves if this process is killed.
   const loops = Array.from({ length: count }, () =>
-    spawn(process.execPath, ['-e', 'for (const end = Date.now() + 600_000; Date.now() < end; );']),
+    spawn(process.execPath, ['-e', 'for (const end = Date.now() + 900_000; Date.now() < end; );']),
   );
   try {
     if (count > 0) await sleep(3000);
@@ -109,7 +106,7 @@ async function clickDuringFailovers(
   say: Say,
 ): Promise<ClickOutcome[]> {
   const outcomes: ClickOutcome[] = [];
-  let isClicking = count > 0;
+  let isClicking = true;
   const failOver = async () => {
     while (isClicking) await failovers.runOne();
   };

@@ -15,8 +15,8 @@ import { RowClickCommands } from './row-clicks';
 import { buildTopLevelRows } from './top-rows';
 import type { TreeRow } from './topology-rows';
 
-/** One event, such as a kill, is reported in several changes that follow each other at once. ms */
-const UPDATE_DELAY_MS = 10;
+/** One event, such as a kill, is reported by the engine and by each node within about this time, and is drawn once. ms */
+const UPDATE_DELAY_MS = 100;
 
 /** VS Code draws one update at a time, so a change that is no news waits this long for one that is, ms. */
 const MINOR_UPDATE_DELAY_MS = 500;

@@ -60,11 +60,11 @@ function watchedTree(...first: NodeSnapshot[]) {
 
 const inShard = (shard: number) => (node: NodeSnapshot) => ({ ...node, shard });
 
-test('a new or removed row is sent at once: the topology if its nodes come or go, and all if topologies do', async () => {
+test('a new or removed row is sent without delay: the topology if its nodes come or go, and all if topologies do', async () => {
   const nodes = [observed(0, master()), observed(1, replica(0))];
   const { sent, updateAndWait } = treeOf(topology('replication', nodes));
-  await updateAndWait(10, topology('replication', [...nodes, observed(2, replica(0))]));
-  await updateAndWait(10);
+  await updateAndWait(100, topology('replication', [...nodes, observed(2, replica(0))]));
+  await updateAndWait(100);
   expect(sent).toEqual([['t'], undefined]);
 });
 
@@ -72,9 +72,9 @@ const awaitingFirstReply = () => changed(cluster(), { n1: answering({ kind: 'pen
 
 test('a node that returns and replies soon is sent once, as soon as it has replied', async () => {
   const { sent, updateAndWait } = treeOf(changed(cluster(), { n1: stopped }));
-  await updateAndWait(100, awaitingFirstReply());
+  await updateAndWait(200, awaitingFirstReply());
   expect(sent).toEqual([]);
-  await updateAndWait(10, cluster());
+  await updateAndWait(100, cluster());
   expect(sent).toEqual([expect.arrayContaining(['t', 't/n1'])]);
   await updateAndWait(1000, cluster());
   expect(sent).toHaveLength(1);

@@ -15,11 +15,18 @@ import { RowClickCommands } from './row-clicks';
 import { buildTopLevelRows } from './top-rows';
 import type { TreeRow } from './topology-rows';
 
-/** One event, such as a kill, is reported by the engine and by each node within about this time, and is drawn once. ms */
-const UPDATE_DELAY_MS = 100;
+/** A poll reports its nodes in several changes that follow each other at once. ms */
+const UPDATE_DELAY_MS = 10;
 
-/** VS Code draws one update at a time, so a change that is no news waits this long for one that is, ms. */
-const MINOR_UPDATE_DELAY_MS = 500;
+/** VS Code draws one update at a time, so a change waits this long for others that would supersede it, ms. */
+const SEND_DELAYS_MS = {
+  /** A topology is healthy again, after which nothing more is to come. */
+  recovery: 0,
+  /** The engine and each node report an event such as a kill over about this time. */
+  news: 100,
+  /** The change is not drawn, or says only that a node has not replied yet. */
+  minor: 500,
+} as const;
 
 /**
  * The rows for the engines' stores, by id. It tells VS Code only about rows that changed: VS Code holds changes back while
@@ -39,7 +46,7 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
   /** The rows that have changed since VS Code was last told. */
   readonly #changedIds = new Set<string>();
   #updateTimer: NodeJS.Timeout | undefined;
-  #minorUpdateTimer: NodeJS.Timeout | undefined;
+  #nextSend: { readonly at: number; readonly timer: NodeJS.Timeout } | undefined;
 
   constructor(private readonly sessions: EngineSessions) {
     this.#buildRows();
@@ -86,7 +93,7 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
   dispose(): void {
     this.#disposables.dispose();
     clearTimeout(this.#updateTimer);
-    clearTimeout(this.#minorUpdateTimer);
+    clearTimeout(this.#nextSend?.timer);
   }
 
   #tooltipOf(id: string): string | undefined {
@@ -107,25 +114,28 @@ export class TopologyTreeProvider implements TreeDataProvider<string>, Disposabl
       this.#tooltipOf(id) === shownTooltip ? [] : id,
     );
     for (const id of outdatedTooltipIds) this.#resolvedTooltips.delete(id);
-    let hasNews = false;
     for (const row of this.#rowsById.values()) {
       const previous = previousRows.get(row.id);
       if (!previous || !this.#requestedIds.has(row.id)) continue;
-      if (comparisonKey(previous) !== comparisonKey(row) || outdatedTooltipIds.includes(row.id))
-        this.#changedIds.add(row.id);
-      hasNews ||= !row.appearance.awaitsFirstReply && drawingKey(previous) !== drawingKey(row);
+      if (comparisonKey(previous) === comparisonKey(row) && !outdatedTooltipIds.includes(row.id)) continue;
+      this.#changedIds.add(row.id);
+      this.#sendWithin(SEND_DELAYS_MS[classifyChange(previous, row)]);
     }
     if (idsOf(previousTopRows).join('\n') !== idsOf(this.#topRows).join('\n')) this.#sendChanges('all');
-    else if (hasNews) this.#sendChanges('changed');
-    else if (this.#changedIds.size > 0)
-      this.#minorUpdateTimer ??= setTimeout(() => this.#sendChanges('changed'), MINOR_UPDATE_DELAY_MS);
+  }
+
+  #sendWithin(delayMs: number): void {
+    const at = performance.now() + delayMs;
+    if (this.#nextSend && this.#nextSend.at <= at) return;
+    clearTimeout(this.#nextSend?.timer);
+    this.#nextSend = { at, timer: setTimeout(() => this.#sendChanges('changed'), delayMs) };
   }
 
   #sendChanges(rows: 'all' | 'changed'): void {
     const changedIds = [...this.#changedIds];
     this.#changedIds.clear();
-    clearTimeout(this.#minorUpdateTimer);
-    this.#minorUpdateTimer = undefined;
+    clearTimeout(this.#nextSend?.timer);
+    this.#nextSend = undefined;
     this.#changeEmitter.fire(rows === 'all' ? undefined : changedIds);
   }
 
@@ -163,6 +173,11 @@ const comparisonKey = ({ appearance: view, children }: TreeRow): string =>
 /** Leaves out what is not drawn: the menu, and the words for screen readers. */
 const drawingKey = ({ appearance, children }: TreeRow): string =>
   JSON.stringify([{ ...appearance, spoken: '', context: '' }, idsOf(children)]);
+
+function classifyChange(previous: TreeRow, row: TreeRow): keyof typeof SEND_DELAYS_MS {
+  if (row.appearance.awaitsFirstReply || drawingKey(previous) === drawingKey(row)) return 'minor';
+  return row.children.length > 0 && row.appearance.level === 'ok' ? 'recovery' : 'news';
+}
 
 function toTreeItem({ id, appearance: view, children }: TreeRow): TreeItem {
   const { None, Expanded, Collapsed } = TreeItemCollapsibleState;

@@ -63,7 +63,7 @@ const inShard = (shard: number) => (node: NodeSnapshot) => ({ ...node, shard });
 test('a new or removed row is sent without delay: the topology if its nodes come or go, and all if topologies do', async () => {
   const nodes = [observed(0, master()), observed(1, replica(0))];
   const { sent, updateAndWait } = treeOf(topology('replication', nodes));
-  await updateAndWait(100, topology('replication', [...nodes, observed(2, replica(0))]));
+  await updateAndWait(120, topology('replication', [...nodes, observed(2, replica(0))]));
   await updateAndWait(100);
   expect(sent).toEqual([['t'], undefined]);
 });
@@ -74,10 +74,20 @@ test('a node that returns and replies soon is sent once, as soon as it has repli
   const { sent, updateAndWait } = treeOf(changed(cluster(), { n1: stopped }));
   await updateAndWait(200, awaitingFirstReply());
   expect(sent).toEqual([]);
-  await updateAndWait(100, cluster());
+  await updateAndWait(20, cluster());
   expect(sent).toEqual([expect.arrayContaining(['t', 't/n1'])]);
   await updateAndWait(1000, cluster());
   expect(sent).toHaveLength(1);
+});
+
+test('a kill that a replica reports before the engine does is sent once', async () => {
+  const disconnected = observed(1, replica(0, 'down'));
+  const { sent, updateAndWait } = treeOf(
+    topology('replication', [observed(0, master()), observed(1, replica(0))]),
+  );
+  await updateAndWait(60, topology('replication', [observed(0, master()), disconnected]));
+  await updateAndWait(60, topology('replication', [stopped(observed(0, master())), disconnected]));
+  expect(sent).toEqual([expect.arrayContaining(['t/n0', 't/n1'])]);
 });
 
 test('a node that returns and does not reply is sent all the same', async () => {

@@ -20,7 +20,7 @@ const UPDATE_DELAY_MS = 10;
 
 /** VS Code draws one update at a time, so a change waits this long for others that would supersede it, ms. */
 const SEND_DELAYS_MS = {
-  /** A topology is healthy again, after which nothing more is to come. */
+  /** A topology's outage is over, or it is healthy again. That is the last change of an event. */
   recovery: 0,
   /** The engine and each node report an event such as a kill over about this time. */
   news: 100,
@@ -176,7 +176,9 @@ const drawingKey = ({ appearance, children }: TreeRow): string =>
 
 function classifyChange(previous: TreeRow, row: TreeRow): keyof typeof SEND_DELAYS_MS {
   if (row.appearance.awaitsFirstReply || drawingKey(previous) === drawingKey(row)) return 'minor';
-  return row.children.length > 0 && row.appearance.level === 'ok' ? 'recovery' : 'news';
+  const { level } = row.appearance;
+  const hasRecovered = level === 'ok' || (previous.appearance.level === 'error' && level === 'warning');
+  return row.children.length > 0 && hasRecovered ? 'recovery' : 'news';
 }
 
 function toTreeItem({ id, appearance: view, children }: TreeRow): TreeItem {

@@ -90,6 +90,13 @@ test('a kill that a replica reports before the engine does is sent once', async 
   expect(sent).toEqual([expect.arrayContaining(['t/n0', 't/n1'])]);
 });
 
+test('a promotion is sent without waiting for more', async () => {
+  const killed = stopped(observed(0, master()));
+  const { sent, updateAndWait } = treeOf(topology('replication', [killed, observed(1, replica(0, 'down'))]));
+  await updateAndWait(20, topology('replication', [killed, observed(1, master())]));
+  expect(sent).toEqual([expect.arrayContaining(['t', 't/n1'])]);
+});
+
 test('a node that returns and does not reply is sent all the same', async () => {
   const { sent, update } = treeOf(changed(cluster(), { n1: stopped }));
   await update(awaitingFirstReply());

@@ -20,8 +20,8 @@ const UPDATE_DELAY_MS = 10;
 
 /** VS Code draws one update at a time, so a change waits this long for others that would supersede it, ms. */
 const SEND_DELAYS_MS = {
-  /** A topology's outage is over, or it is healthy again. That is the last change of an event. */
-  recovery: 0,
+  /** A topology has another level of health, which is the last change of an event. */
+  verdict: 0,
   /** The engine and each node report an event such as a kill over about this time. */
   news: 100,
   /** The change is not drawn, or says only that a node has not replied yet. */
@@ -176,9 +176,10 @@ const drawingKey = ({ appearance, children }: TreeRow): string =>
 
 function classifyChange(previous: TreeRow, row: TreeRow): keyof typeof SEND_DELAYS_MS {
   if (row.appearance.awaitsFirstReply || drawingKey(previous) === drawingKey(row)) return 'minor';
-  const { level } = row.appearance;
-  const hasRecovered = level === 'ok' || (previous.appearance.level === 'error' && level === 'warning');
-  return row.children.length > 0 && hasRecovered ? 'recovery' : 'news';
+  const [oldLevel, level] = [previous.appearance.level, row.appearance.level];
+  // A replica often reports its broken link just before the engine reports the master's exit.
+  const mayBeFirstSign = oldLevel === 'ok' && level === 'warning';
+  return row.children.length > 0 && level !== oldLevel && !mayBeFirstSign ? 'verdict' : 'news';
 }
 
 function toTreeItem({ id, appearance: view, children }: TreeRow): TreeItem {

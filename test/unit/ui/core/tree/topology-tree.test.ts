@@ -86,7 +86,7 @@ test('a kill that a replica reports before the engine does is sent once', async 
     topology('replication', [observed(0, master()), observed(1, replica(0))]),
   );
   await updateAndWait(60, topology('replication', [observed(0, master()), disconnected]));
-  await updateAndWait(60, topology('replication', [stopped(observed(0, master())), disconnected]));
+  await updateAndWait(20, topology('replication', [stopped(observed(0, master())), disconnected]));
   expect(sent).toEqual([expect.arrayContaining(['t/n0', 't/n1'])]);
 });
 

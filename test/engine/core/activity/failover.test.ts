@@ -82,7 +82,7 @@ onServers('redis:7.0', (image) => {
       /^(sentinel-\d, sentinel-\d|All sentinels): .* is down \(SDOWN: no reply for 2 s\)$/,
       /^Enough sentinels agree /,
       /voted for sentinel-\d to lead the failover \(epoch \d\)$/,
-      /^sentinel-\d: leads/,
+      /^sentinel-\d leads/,
       /is chosen/,
       /is master$/,
       / notified clients/,
@@ -160,7 +160,7 @@ test('events from the engine and the sentinels appear in the activity at once', 
   await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '15000');
   await fixture.run(sentinel, 'SENTINEL', 'RESET', t.name);
   await eventually(
-    () => activityLogs.latestEntries(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
+    () => activityLogs.latestEntries(t.id, 30).some((e) => / reset all information about /.test(render(e.what))),
     10_000,
     'reset is told',
   );

@@ -19,6 +19,7 @@ scene(
     await startExercise(workbench);
     await workbench.page.getByRole('button', { name: chinese('Set Registry Prefix…') }).waitFor();
     await workbench.notification('正在创建').waitFor({ state: 'detached' });
+    await workbench.page.locator('.welcome-view .monaco-button').first().waitFor();
     await take('zh-mirror');
   },
   {

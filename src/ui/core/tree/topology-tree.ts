@@ -176,7 +176,8 @@ const drawingKey = ({ appearance, children }: TreeRow): string =>
 
 function classifyChange(previous: TreeRow, row: TreeRow): keyof typeof SEND_DELAYS_MS {
   if (row.appearance.awaitsFirstReply || drawingKey(previous) === drawingKey(row)) return 'minor';
-  const [oldLevel, level] = [previous.appearance.level, row.appearance.level];
+  const oldLevel = previous.appearance.level;
+  const { level } = row.appearance;
   // A replica often reports its broken link just before the engine reports the master's exit.
   const mayBeFirstSign = oldLevel === 'ok' && level === 'warning';
   return row.children.length > 0 && level !== oldLevel && !mayBeFirstSign ? 'verdict' : 'news';

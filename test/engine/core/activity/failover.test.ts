@@ -160,7 +160,8 @@ test('events from the engine and the sentinels appear in the activity at once', 
   await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '15000');
   await fixture.run(sentinel, 'SENTINEL', 'RESET', t.name);
   await eventually(
-    () => activityLogs.latestEntries(t.id, 30).some((e) => / reset all information about /.test(render(e.what))),
+    () =>
+      activityLogs.latestEntries(t.id, 30).some((e) => / reset all information about /.test(render(e.what))),
     10_000,
     'reset is told',
   );
